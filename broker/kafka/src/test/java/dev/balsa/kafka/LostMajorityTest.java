@@ -1,5 +1,9 @@
 package dev.balsa.kafka;
 
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -90,6 +94,32 @@ class LostMajorityTest {
                 .partitions()
                 .getFirst()
                 .errorCode());
+    }
+
+    /** A mirror would otherwise take the groups of that coordinator for deleted, or never learn of them. */
+    @Test
+    void groupsAreNotListedWhileACoordinatorIsMissing(@TempDir Path directory) throws Exception {
+        var options = Map.of("offsets.topic.replication.factor", "1", "offsets.topic.num.partitions", "6");
+        try (var cluster = new KafkaTestCluster(directory, 3, options);
+                var admin = cluster.admin(Map.of())) {
+            cluster.createTopic(TOPIC, 1);
+            admin.alterConsumerGroupOffsets("g", Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+            assertEquals(1, admin.listGroups().all().get().size());
+
+            cluster.stop(3);
+
+            KafkaTestCluster.eventually(() -> {
+                try (var client = new RawClient(cluster.kafkaPort(1))) {
+                    var metadata = client.call(new MetadataRequestData(), 12, MetadataResponseData.class);
+                    assertEquals(2, metadata.brokers().size());
+                    assertEquals(
+                            Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
+                            client.call(new ListGroupsRequestData(), 4, ListGroupsResponseData.class).errorCode());
+                }
+            });
+        }
     }
 
     @Test

@@ -66,6 +66,10 @@ final class MirrorControl {
                 .putAllCopiedConfigs(canonical)
                 .setSyncedAtMs(request.getSyncedAtMs() == 0 ? link.getSyncedAtMs() : request.getSyncedAtMs())
                 .setDivergence(request.hasDivergence() ? request.getDivergence() : link.getDivergence())
+                .addAllFirstCopyEndOffsets(
+                        present != null && present.isMirror()
+                                ? link.getFirstCopyEndOffsetsList()
+                                : request.getFirstCopyEndOffsetsList())
                 .build();
         if (!updated.equals(link)) {
             add(List.of(MetadataRecords.mirrorChanged(topic.id(), updated)));

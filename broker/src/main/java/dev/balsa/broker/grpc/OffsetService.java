@@ -114,6 +114,9 @@ final class OffsetService implements BindableService {
                     .setTopicId(Objects.toString(offset.topicId(), ""));
             Optional.ofNullable(fetched.error()).ifPresent(CommonMessages.into(message::setError));
             CommittedOffset committed = offset.committed();
+            if (committed != null) {
+                committed.importedOffset().ifPresent(message::setImportedOffset);
+            }
             if (committed != null && committed.isPosition()) {
                 message.setOffset(committed.offset())
                         .setMetadata(committed.metadata())

@@ -15,6 +15,9 @@ public record DeadLetterOwner(String principal, String host) {
      */
     public static final String KEY = "errors.deadletterqueue.owner";
 
+    /** Has set the options that a mirror has copied. The source does not reveal who has set them there. */
+    public static final DeadLetterOwner UNKNOWN = new DeadLetterOwner("unknown", "");
+
     /** Returns the key under which the client that has set the dead-letter topic or a failure option is stored. */
     public static String keyOf(String option) {
         return option.equals(GroupOptions.DEAD_LETTER_TOPIC.name()) ? KEY : KEY + "." + option;

@@ -16,6 +16,7 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PromotionFence;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -115,6 +116,11 @@ public final class MirrorApi {
     private static PutMirrorRequest check(PutMirrorRequest request) throws FailureException {
         TopicName.checkForUsers(request.getTopic());
         Failures.checkRange("partitions", request.getPartitions(), 1, Integer.MAX_VALUE);
+        Failures.checkRange(
+                "the number of first_copy_end_offsets",
+                request.getFirstCopyEndOffsetsCount(),
+                0,
+                request.getPartitions());
         MirrorSource source = request.getSource();
         if (!Stream.of(source.getClusterId(), source.getTopicId()).allMatch(SOURCE_ID.asMatchPredicate())) {
             throw FailureException.invalid(
@@ -163,7 +169,8 @@ public final class MirrorApi {
 
     private ListMirrorsResponse page(Access access, MetadataImage image, ListMirrorsRequest request) {
         Set<String> names = new HashSet<>(request.getTopicsList());
-        ListMirrorsResponse.Builder page = ListMirrorsResponse.newBuilder();
+        ListMirrorsResponse.Builder page =
+                ListMirrorsResponse.newBuilder().setPromotionsToken(PromotionFence.token(image));
         long sizeBytes = 0;
         for (TopicImage topic :
                 image.topics().tailMap(request.getPageToken(), false).values()) {

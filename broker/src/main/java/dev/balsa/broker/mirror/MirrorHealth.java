@@ -70,8 +70,9 @@ public record MirrorHealth(MirrorReports reports) implements HealthCheck {
 
     private static Optional<String> incomplete(List<Status> all) {
         List<Status> warned = all.stream()
-                .filter(status -> status.topic().isMirror()
-                        && !status.report().getWarning().isEmpty())
+                .filter(status ->
+                        (status.topic().isMirror() || (status.report().getAfterPromotion() && !status.isStale()))
+                                && !status.report().getWarning().isEmpty())
                 .toList();
         return warned.stream()
                 .findFirst()

@@ -29,8 +29,10 @@ import dev.balsa.proto.v1.ImportMirrorOffsetsResponse;
 import dev.balsa.proto.v1.ImportMirrorQueueRequest;
 import dev.balsa.proto.v1.ImportMirrorQueueResponse;
 import dev.balsa.proto.v1.MirrorOffset;
+import dev.balsa.proto.v1.QueueCounts;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Stores the positions that the source's groups have in mirror topics; see {@code mirror.proto}. Thread-safe. */
@@ -91,15 +93,20 @@ public final class MirrorImportApi {
         for (MirrorOffset offset : request.getOffsetsList()) {
             TopicImage topic = requireMirror(image, offset.getTarget().getTopic(), offset.getTopicId());
             int partition = offset.getTarget().getPartition();
+            if (offset.getOffset() < 0) {
+                throw FailureException.invalid("offset " + offset.getOffset() + " is negative");
+            }
             replacements.add(new GroupRequest.ReplaceOffsets.Replacement(
-                    offset.hasOffset()
+                    offset.hasOffset() || offset.getPlaceholder()
                             ? new GroupRequest.Commit.Offset(
                                     topic.name(),
                                     topic.id(),
                                     partition,
-                                    offset.getOffset(),
+                                    offset.getPlaceholder() ? CommittedOffset.PLACEHOLDER : offset.getOffset(),
                                     CommittedOffset.NO_EPOCH,
-                                    offset.getMetadata())
+                                    offset.getMetadata(),
+                                    OptionalLong.empty(),
+                                    GroupRequest.Commit.Offset.Action.IMPORT)
                             : GroupRequest.Commit.Offset.removal(topic.name(), topic.id(), partition),
                     CommonMessages.optional(offset.hasExpectedOffset(), offset.getExpectedOffset()),
                     offset.getExpectedCommittedAtMs()));
@@ -129,7 +136,7 @@ public final class MirrorImportApi {
             GroupName.check(group);
             return broker.controller()
                     .read(context.timeoutNanos())
-                    .thenCompose(image -> Futures.attempt(() -> requireIdle(context, image, request)))
+                    .thenCompose(image -> Futures.attempt(() -> requireUnused(context, image, request)))
                     .thenCompose(_ -> groupTypes.requireNoConsumerGroup(group, context.timeoutNanos()))
                     .thenCompose(_ -> groupTypes.requireNoShareMembers(group, context.timeoutNanos()))
                     .thenCompose(_ -> broker.controller()
@@ -138,8 +145,8 @@ public final class MirrorImportApi {
         });
     }
 
-    /** Workers that use gRPC are no members of their group, so only their locks show them. */
-    private CompletableFuture<Void> requireIdle(
+    /** A new queue would deliver again what workers have finished. Those that use gRPC are no members of their group. */
+    private CompletableFuture<Void> requireUnused(
             RequestContext context, MetadataImage image, ImportMirrorQueueRequest request) throws FailureException {
         TopicImage topic = requireMirror(image, request.getTopic(), request.getTopicId());
         if (image.queues().get(request.getGroup(), topic.id()) == null) {
@@ -150,16 +157,21 @@ public final class MirrorImportApi {
                 .setTopic(topic.name())
                 .build();
         return queues.describe(context, query).thenCompose(response -> {
-            boolean isBusy = response.getQueuesList().stream()
-                    .anyMatch(queue ->
-                            queue.getCounts().getLocked() + queue.getCounts().getDeadLettering() > 0);
-            return isBusy
-                    ? Futures.failed(
-                            ErrorReason.GROUP_NOT_EMPTY,
-                            "group " + TopicName.quoted(request.getGroup())
-                                    + " has locked records or unwritten dead letters on the copy; stop its workers there")
+            if (response.getQueuesList().stream().anyMatch(queue -> isUsed(queue.getCounts()))) {
+                return Futures.failed(
+                        ErrorReason.GROUP_NOT_EMPTY,
+                        "workers of group " + TopicName.quoted(request.getGroup())
+                                + " have used its queue on the copy; to start over, stop them and run `balsa queue delete`");
+            }
+            return response.getQueuesList().stream().anyMatch(queue -> queue.getUnavailablePartitions() > 0)
+                    ? Futures.failed(Failures.noLeader("a partition of the queue is unavailable, so it may be in use"))
                     : CompletableFuture.completedFuture(null);
         });
+    }
+
+    private static boolean isUsed(QueueCounts counts) {
+        long unfinished = counts.getLocked() + counts.getDelayed() + counts.getDeadLettering();
+        return unfinished + counts.getAccepted() + counts.getDeadLettered() + counts.getDropped() > 0;
     }
 
     private static void requireTopicRights(Access access, String topic) throws FailureException {

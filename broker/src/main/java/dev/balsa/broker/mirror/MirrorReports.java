@@ -1,5 +1,6 @@
 package dev.balsa.broker.mirror;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -29,6 +30,7 @@ public final class MirrorReports {
     private static final int MAX_TEXT_CHARS = 1_000;
     private static final int MIN_TEXT_CHARS = 100;
     private static final int DETAILS_PER_STATE = 4;
+    private static final int MAX_TALLIES = 8;
 
     /** Divided by the number of mirror topics, it limits the length of each text. */
     private static final int SHARED_TEXT_CHARS = 200_000;
@@ -108,16 +110,27 @@ public final class MirrorReports {
     synchronized Optional<MirrorReport> put(MirrorReport report, long ageMs) {
         Optional<MirrorReport> kept = find(report.getTopicId())
                 .filter(previous -> !previous.hasReport() || ageMs <= previous.ageMs())
-                .map(previous -> merge(previous, report));
+                .map(previous -> merge(previous, report, ageMs));
         long atNanos = clock.nanos() - TimeUnit.MILLISECONDS.toNanos(ageMs);
         kept.ifPresent(merged -> receivedById.put(report.getTopicId(), new Received(merged, atNanos)));
         return kept;
     }
 
     /** Bounds the size of a report, and fills its unknown offsets from the previous one. */
-    private MirrorReport merge(Status previous, MirrorReport report) {
-        MirrorReport.Builder merged =
-                MirrorReport.newBuilder().setTopicId(report.getTopicId()).setWarning(shorten(report.getWarning()));
+    private MirrorReport merge(Status previous, MirrorReport report, long ageMs) {
+        MirrorReport.Builder merged = MirrorReport.newBuilder()
+                .setTopicId(report.getTopicId())
+                .setWarning(shorten(report.getWarning()))
+                .setAfterPromotion(report.getAfterPromotion());
+        if (report.hasOffsetsAgeMs()) {
+            merged.setOffsetsAgeMs(report.getOffsetsAgeMs());
+        } else if (previous.report().hasOffsetsAgeMs()) {
+            merged.setOffsetsAgeMs(previous.report().getOffsetsAgeMs() + previous.ageMs() - ageMs);
+        }
+        report.getTalliesList().stream()
+                .limit(MAX_TALLIES)
+                .forEach(tally ->
+                        merged.addTallies(tally.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance())));
         Map<MirrorState, Integer> details = new EnumMap<>(MirrorState.class);
         int count = Math.min(
                 report.getPartitionsCount(), previous.topic().partitions().size());

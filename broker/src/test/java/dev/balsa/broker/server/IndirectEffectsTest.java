@@ -1,5 +1,7 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.proto.v1.MirrorServiceGrpc;
+import org.junit.jupiter.params.provider.ValueSource;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.BROKERS;
 import static dev.balsa.broker.server.AuthorizedCluster.eventually;
@@ -168,6 +170,25 @@ class IndirectEffectsTest {
         }
     }
 
+    /** The mirror is a super user here, and the user who has set the option at the source is unknown. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void mirrorLendsItsRightsToNoDeadLetters(boolean isFailureOption) {
+        Scene scene = new Scene(READ, SOURCE, /* lacksRight= */ true).choose(ADMIN);
+        String option = isFailureOption ? "share.delivery.count.limit" : DEAD_LETTERS;
+        String value = isFailureOption ? "2" : scene.name(DEAD);
+        String token = scene.require(MirrorServiceGrpc.getListMirrorsMethod(), "").getPromotionsToken();
+        scene.require(
+                ConfigServiceGrpc.getAlterConfigsMethod(),
+                "type: CONFIG_RESOURCE_TYPE_GROUP name: '%s' changes {name: '%s' value: '%s'} promotions_token: '%s'"
+                        .formatted(scene.user, option, value, token));
+
+        assertFalse(scene.createQueue().reject(ADMIN).hasDeadLetter());
+
+        assertTrue(scene.set(ADMIN, option, value));
+        eventually(() -> assertEquals(1, scene.records(DEAD)));
+    }
+
     /** A user and a group of the same name, with a source topic of one record and an empty topic for dead letters. */
     final class Scene {
         final String user = "scene-" + ++scenes;
@@ -252,7 +273,7 @@ class IndirectEffectsTest {
                         .getQueues(0);
                 assertTrue(
                         queue.getCounts().getDeadLettering() == 0
-                                || queue.getPartitions(0).getProblem().contains("is not allowed"),
+                                || queue.getPartitions(0).getProblem().matches(".*(is not allowed|a mirror has copied).*"),
                         queue::toString);
             });
             return records(DEAD) > 0;

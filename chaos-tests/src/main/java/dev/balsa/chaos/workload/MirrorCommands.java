@@ -5,7 +5,6 @@ import dev.balsa.mirror.Mirror;
 import dev.balsa.mirror.MirrorAdmin;
 import dev.balsa.mirror.MirrorException;
 import dev.balsa.mirror.MirrorSettings;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,7 +40,7 @@ public record MirrorCommands(Supplier<TaskProcess> processes, ModelCluster sourc
             try {
                 result.complete(command.get());
             } catch (MirrorException e) {
-                result.complete(new Findings(List.of(), List.of(), 0, List.of(), List.of(e.getMessage())));
+                result.complete(Findings.failure(e.getMessage()));
             }
             process.log("exits with " + result.resultNow());
             process.exit();

@@ -9,7 +9,6 @@ import dev.balsa.proto.v1.ReportMirrorsRequest;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Keeps mirrors running, disturbs them, and promotes their topics. Fails the run if one stops or exits. */
 final class MirrorOperator {
@@ -78,13 +77,6 @@ final class MirrorOperator {
         return hasFaults && random.chance(0.03) ? random.between(0, random.chance(0.5) ? 5 : 4_000) : -1;
     }
 
-    private static List<String> unfinished(Findings findings) {
-        return Stream.concat(
-                        findings.problems().stream(),
-                        findings.notes().stream().filter(note -> note.contains("were not checked")))
-                .toList();
-    }
-
     /** Runs {@code promote} once, on a task of the caller, and returns whether it has succeeded. */
     boolean promote(TaskProcess caller, boolean isForced) {
         Command command =
@@ -93,7 +85,7 @@ final class MirrorOperator {
         caller.scheduler()
                 .await(command.result(), hasFaults && random.chance(0.3) ? random.between(1, 1_500) : Long.MAX_VALUE);
         command.process().kill();
-        problems = command.result().thenApply(MirrorOperator::unfinished).getNow(List.of("killed"));
+        problems = command.result().thenApply(Findings::problems).getNow(List.of("killed"));
         return problems.isEmpty();
     }
 }

@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.proto.v1.ClientQuotaEntry;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Source;
 import java.util.ArrayList;
@@ -41,6 +43,9 @@ public final class ModelCluster {
 
     final NavigableMap<String, Topic> topics = new TreeMap<>();
     final NavigableMap<String, Group> groups = new TreeMap<>();
+
+    private final List<AclEntry> acls = new ArrayList<>();
+    private final List<ClientQuotaEntry> quotas = new ArrayList<>();
 
     /** By its metadata, which is unique. */
     final Map<String, Commit> commits = new HashMap<>();
@@ -113,6 +118,20 @@ public final class ModelCluster {
     /** Returns a group. If there is none with this name, it creates a consumer group. */
     public Group group(String name) {
         return groups.computeIfAbsent(name, _ -> new Group(false, new TreeMap<>(), new TreeSet<>(), new TreeSet<>()));
+    }
+
+    public void deleteGroup(String name) {
+        groups.remove(name);
+    }
+
+    /** Returns the mutable list. */
+    public List<AclEntry> acls() {
+        return acls;
+    }
+
+    /** Returns the mutable list. */
+    public List<ClientQuotaEntry> quotas() {
+        return quotas;
     }
 
     public void createShareGroup(String name) {

@@ -59,7 +59,8 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
     }
 
     private <V> Lookup<String, V> lookUp(Collection<Group> groups, Function<ModelCluster.Group, V> read) {
-        return lookUp(groups.stream().map(Group::name).toList(), _ -> true, name -> read.apply(cluster.group(name)));
+        var absent = new ModelCluster.Group(false, new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
+        return lookUp(groups.stream().map(Group::name).toList(), _ -> true, name -> read.apply(cluster.groups.getOrDefault(name, absent)));
     }
 
     @Override
@@ -151,12 +152,12 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
 
     @Override
     public Acls acls() {
-        return new Acls(List.of(), List.of());
+        return respond(() -> new Acls(List.copyOf(cluster.acls()), List.of()));
     }
 
     @Override
     public List<ClientQuotaEntry> quotas() {
-        return List.of();
+        return respond(() -> List.copyOf(cluster.quotas()));
     }
 
     @Override

@@ -31,7 +31,7 @@ public final class TaskProcess implements CopyTransport {
         this.broker = process.number() % process.brokerCount();
     }
 
-    Scheduler scheduler() {
+    public Scheduler scheduler() {
         return tasks;
     }
 

@@ -79,14 +79,9 @@ class ConcurrentPromotionTest {
         var failures = new AtomicInteger();
         interruptAtEachRequest(
                 promotion, ConcurrentPromotionTest::replaceRecord, MirrorSteps::forcePromotion, (steps, command) -> {
-                    String problems = steps.problems(command);
-                    // A command that is overtaken early skips the topic, as it does with any promoted one.
-                    if (failures.get() > 0 || !problems.isEmpty()) {
-                        failures.incrementAndGet();
-                        assertMentions("the records at offset 1 differ", problems);
-                    }
+                    failures.incrementAndGet();
+                    assertMentions("the records at offset 1 differ", steps.problems(command));
                 });
-        // One command fails without being overtaken: its last response precedes the other promotion.
         assertTrue(failures.get() > 1, "only " + failures + " commands have failed");
     }
 
@@ -126,21 +121,17 @@ class ConcurrentPromotionTest {
     }
 
     @Test
-    void tailThatOnlyThePromotedCopyHasIsNoted() {
+    void tailThatOnlyThePromotedCopyHasIsADifference() {
         try (var steps = mirrored(Map.of())) {
             steps.source().log(ORDERS).elect(2);
             steps.forcePromotion();
 
-            Command verify = steps.start(Mirror::verify);
-            assertEquals("", steps.problems(verify));
-            assertMentions(
-                    "orders-0: the source has lost offsets 2 to 3",
-                    String.join("\n", verify.result().resultNow().notes()));
+            assertMentions("orders-0: the source has lost offsets 2 to 3", steps.problems(Mirror::verify));
         }
     }
 
     @Test
-    void keyThatAPromotedCompactedTopicLacksIsNoted() {
+    void keyThatAPromotedCompactedTopicLacksIsNotChecked() {
         try (var steps = mirrored(Map.of("cleanup.policy", "compact"))) {
             ModelLog log = steps.source().log(ORDERS);
             log.elect(2);
@@ -148,11 +139,7 @@ class ConcurrentPromotionTest {
             log.append(record("c", "c"));
             steps.forcePromotion();
 
-            Command verify = steps.start(Mirror::verify);
-            assertEquals("", steps.problems(verify));
-            assertMentions(
-                    "orders-0: keys whose last mirrored record only one side has: 1",
-                    String.join("\n", verify.result().resultNow().notes()));
+            assertMentions("orders-0: keys whose last mirrored record only one side has: 1", steps.problems(Mirror::verify));
         }
     }
 

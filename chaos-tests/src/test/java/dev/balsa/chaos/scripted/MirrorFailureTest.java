@@ -279,7 +279,9 @@ class MirrorFailureTest {
         copy.produce("orders", 0, "own");
         append("d");
 
-        assertEquals("", steps.problems(verify));
+        String problems = steps.problems(verify);
+        assertMentions("offsets 3 to 3, which the promoted copy lacks", problems);
+        assertFalse(problems.contains("diverged"), problems);
     }
 
     /** Leaders take writes without a controller, so this one cannot know better. */

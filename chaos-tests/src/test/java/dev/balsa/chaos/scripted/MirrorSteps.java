@@ -1,5 +1,9 @@
 package dev.balsa.chaos.scripted;
 
+import java.util.ArrayList;
+import java.util.stream.IntStream;
+import dev.balsa.mirror.TopicStatus;
+import dev.balsa.mirror.MirrorAdmin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,22 +26,69 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** An operator's mirror commands against a simulated cluster. Closing it ends their processes. */
-record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements AutoCloseable {
+/**
+ * An operator's mirror commands against a simulated cluster. Closing it ends their processes.
+ *
+ * @param settings the arguments of all commands
+ */
+record MirrorSteps(ScriptedCluster cluster, ModelCluster source, MirrorSettings settings) implements AutoCloseable {
     private static final MirrorSettings.Tuning TUNING = new MirrorSettings.Tuning(
             /* intervalMs= */ 500, /* stallMs= */ 3_000, /* batchBytes= */ 256 << 10, /* bufferBytes= */ 8 << 20);
 
-    /** With a pattern, a topic that has no copy yet is a difference. */
-    private static final Selection TOPICS = new Selection(List.of(Pattern.compile(".*")), List.of());
+    MirrorSteps(ScriptedCluster cluster, ModelCluster source) {
+        this(cluster, source, new MirrorSettings(Selection.ALL, Selection.ALL, false, false, writes(), TUNING));
+    }
+
+    private static MirrorSettings.Writes writes(String... acceptedGaps) {
+        return new MirrorSettings.Writes(
+                /* bytesPerSecond= */ 0, CompressionType.NONE, /* replicationFactor= */ 0, Set.of(acceptedGaps));
+    }
+
+    /** Returns the commands with further arguments, such as {@code --topics orders --acls}. */
+    MirrorSteps with(String arguments) {
+        List<String> words = List.of(arguments.split(" "));
+        Function<String, List<Pattern>> patterns = option -> IntStream.range(1, words.size())
+                .filter(i -> words.get(i - 1).equals(option))
+                .mapToObj(i -> Pattern.compile(words.get(i)))
+                .toList();
+        return new MirrorSteps(
+                cluster,
+                source,
+                new MirrorSettings(
+                        new Selection(patterns.apply("--topics"), patterns.apply("--exclude-topics")),
+                        new Selection(patterns.apply("--groups"), patterns.apply("--exclude-groups")),
+                        new Selection(List.of(), patterns.apply("--exclude-settings")),
+                        settings.copiesAcls() || words.contains("--acls"),
+                        settings.copiesQuotas() || words.contains("--quotas"),
+                        writes(),
+                        TUNING));
+    }
 
     private MirrorCommands commands(String... acceptedGaps) {
-        var writes = new MirrorSettings.Writes(
-                /* bytesPerSecond= */ 0, CompressionType.NONE, /* replicationFactor= */ 0, Set.of(acceptedGaps));
         return new MirrorCommands(
                 cluster::startTaskProcess,
                 source,
-                new MirrorSettings(
-                        TOPICS, Selection.ALL, /* copiesAcls= */ false, /* copiesQuotas= */ false, writes, TUNING));
+                new MirrorSettings(settings.topics(), settings.groups(), settings.settings(), settings.copiesAcls(), settings.copiesQuotas(), writes(acceptedGaps), TUNING));
+    }
+
+    List<TopicStatus> status() {
+        TaskProcess process = cluster.startTaskProcess();
+        List<TopicStatus> topics = new ArrayList<>();
+        var done = process.start(() -> topics.addAll(new MirrorAdmin(process.scheduler(), process, settings).status()));
+        cluster.await("the status is known", done::isDone);
+        return topics;
+    }
+
+    /** Waits until {@code status} exits with 0. */
+    void awaitHealthyStatus() {
+        cluster.eventually(() -> {
+            List<TopicStatus> topics = status();
+            assertTrue(!topics.isEmpty() && topics.stream().allMatch(TopicStatus::isHealthy), topics::toString);
+        });
+    }
+
+    Command startForcedPromotion() {
+        return commands().forcePromotion();
     }
 
     Command run(String... acceptedGaps) {
@@ -75,20 +126,12 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements Auto
 
     /** Starts a mirror that looks up the ends of idle partitions only every ten minutes. */
     void runWithRareChecksOfTheCopy() {
-        commandsForAllTopics(new MirrorSettings.Tuning(/* intervalMs= */ 500, /* stallMs= */ 600_000, 1 << 10, 1 << 20))
-                .run();
+        var tuning = new MirrorSettings.Tuning(/* intervalMs= */ 500, /* stallMs= */ 600_000, 1 << 10, 1 << 20);
+        new MirrorCommands(cluster::startTaskProcess, source, new MirrorSettings(Selection.ALL, Selection.ALL, false, false, writes(), tuning)).run();
     }
 
-    /** Like {@code promote --force} without {@code --topics}. */
     String tryForcePromotion() {
-        return problems(commandsForAllTopics(commands().settings().tuning()).forcePromotion());
-    }
-
-    private MirrorCommands commandsForAllTopics(MirrorSettings.Tuning tuning) {
-        var all = new Selection(List.of(), List.of());
-        var settings =
-                new MirrorSettings(all, all, false, false, commands().settings().writes(), tuning);
-        return new MirrorCommands(commands().processes(), source, settings);
+        return problems(startForcedPromotion());
     }
 
     /** Waits until {@code verify} succeeds, and then compares both sides independently of the mirror. */

@@ -9,6 +9,7 @@ import dev.balsa.mirror.MirrorAdmin;
 import dev.balsa.mirror.MirrorException;
 import dev.balsa.mirror.MirrorSettings;
 import dev.balsa.mirror.Selection;
+import dev.balsa.mirror.Tally;
 import dev.balsa.mirror.ThreadScheduler;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -64,6 +65,15 @@ abstract class CopyCommand implements Callable<Integer> {
 
     static String lag(long offsets) {
         return offsets < 0 ? "-" : Long.toString(offsets);
+    }
+
+    /** Describes a tally, with the command's words for the items that pass and for those that fail. */
+    static String line(Tally tally, String passed, String failed) {
+        String counts = "%d %s, %d %s, %d not checked"
+                .formatted(tally.equal(), passed, tally.different(), failed, tally.notChecked());
+        boolean isEmpty = tally.equal() + tally.different() + tally.notChecked() == 0;
+        return tally.subject().label() + ": "
+                + (tally.listed() ? counts : isEmpty ? "not checked" : counts + ", and others not listed");
     }
 
     static String word(Enum<?> constant) {

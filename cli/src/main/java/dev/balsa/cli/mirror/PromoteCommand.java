@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "promote",
         description =
-                "Copies the rest, compares both sides, and makes the copy writable for good. Stop the source's applications first. Exits with 4 if a check fails.",
+                "Copies the rest, compares both sides, and makes the copy writable for good. Stop the source's applications first. Exits with 4 unless all that is selected is equal, including topics that were promoted before.",
         footer = {"", "Examples:", "  balsa mirror promote --source kafka:9092", "  balsa mirror promote --force --yes"
         })
 final class PromoteCommand extends SourceCommand {
@@ -35,15 +35,22 @@ final class PromoteCommand extends SourceCommand {
         }
         Findings findings =
                 force ? withAdmin(scheduler, this::force) : withMirror(scheduler, mirror -> mirror.promote(verify));
+        boolean hasPromoted = findings.topics().stream().anyMatch(topic -> topic.action() == Findings.Action.PROMOTED);
         return show(
-                findings, "The topics are promoted. Start the applications on this cluster.", "Nothing was promoted.");
+                findings,
+                "The topics are promoted. Start the applications on this cluster.",
+                hasPromoted
+                        ? "The topics are promoted, but correct the problems before you start the applications."
+                        : "Nothing was promoted now. Do not move the applications yet.");
     }
 
     private Findings force(MirrorAdmin admin) {
-        if (!yes) {
-            StatusCommand.lines(admin.status()).forEach(terminal::progress);
-            terminal.confirm("Promote these topics without the records that they lack?", "--yes");
-        }
-        return admin.forcePromotion();
+        StatusCommand.lines(admin.status()).forEach(terminal::line);
+        return admin.forcePromotion(consequences -> {
+            consequences.forEach(line -> terminal.line("warning: " + line));
+            if (!yes) {
+                terminal.confirm("Promote these topics without the records that they lack?", "--yes");
+            }
+        });
     }
 }

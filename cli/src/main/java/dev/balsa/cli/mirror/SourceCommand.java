@@ -11,6 +11,7 @@ import dev.balsa.mirror.KafkaSource;
 import dev.balsa.mirror.Mirror;
 import dev.balsa.mirror.MirrorSettings;
 import dev.balsa.mirror.Selection;
+import dev.balsa.mirror.Tally;
 import dev.balsa.mirror.ThreadScheduler;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,6 +64,13 @@ abstract class SourceCommand extends CopyCommand {
     private boolean quotas;
 
     @Option(
+            names = "--exclude-settings",
+            paramLabel = "REGEX",
+            description =
+                    "ACLs, quotas and group options to leave out, by their whole printed name, such as 'ACL .* for User:test .*'; may be repeated.")
+    private List<Pattern> excludedSettings = new ArrayList<>();
+
+    @Option(
             names = "--rate-limit",
             paramLabel = "SIZE",
             converter = Units.Size.class,
@@ -98,7 +106,13 @@ abstract class SourceCommand extends CopyCommand {
     final <T> T withMirror(ThreadScheduler scheduler, Function<Mirror, T> command) throws IOException {
         var writes = new MirrorSettings.Writes(rateLimit, compression, replicationFactor, Set.copyOf(acceptedGaps));
         var settings = new MirrorSettings(
-                topics(), new Selection(groups, excludedGroups), acls, quotas, writes, MirrorSettings.Tuning.DEFAULT);
+                topics(),
+                new Selection(groups, excludedGroups),
+                new Selection(List.of(), excludedSettings),
+                acls,
+                quotas,
+                writes,
+                MirrorSettings.Tuning.DEFAULT);
         try (var kafka = new KafkaSource(scheduler, sourceOptions());
                 var transport = new GrpcTransport(copyOptions())) {
             return command.apply(new Mirror(scheduler, kafka, transport, settings, terminal::line));
@@ -122,6 +136,10 @@ abstract class SourceCommand extends CopyCommand {
         return options;
     }
 
+    String line(Tally tally) {
+        return line(tally, "equal", "different");
+    }
+
     /** Prints the findings, ends with one of the two verdicts, and returns the exit code. */
     final int show(Findings findings, String success, String failure) {
         List<String> lines = new ArrayList<>();
@@ -142,10 +160,11 @@ abstract class SourceCommand extends CopyCommand {
             lines.addAll(table.lines());
         }
         if (!findings.groups().isEmpty()) {
-            lines.add("groups: " + String.join(", ", findings.groups()));
+            lines.add("groups with a position: " + String.join(", ", findings.groups()));
         }
         findings.notes().forEach(note -> lines.add("note: " + note));
         findings.problems().forEach(problem -> lines.add("problem: " + problem));
+        findings.tallies().forEach(tally -> lines.add(line(tally)));
         lines.add(findings.problems().isEmpty() ? success : failure);
         terminal.result(findings, lines);
         return findings.problems().isEmpty() ? ExitCode.OK : ExitCode.CONFLICT;

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "verify",
         description =
-                "Compares every record, the options and the groups' offsets with the source, which may be in use. Exits with 4 if they differ.",
+                "Compares every record, the options and the groups' offsets with the source, which may be in use. Exits with 4 unless all that is selected is equal.",
         footer = {"", "Example:", "  balsa mirror verify --source kafka:9092"})
 final class VerifyCommand extends SourceCommand {
     @Override
@@ -18,6 +18,6 @@ final class VerifyCommand extends SourceCommand {
         return show(
                 findings,
                 "The copy matches the source: " + findings.comparedRecords() + " records are equal.",
-                "The copy differs from the source; see also `balsa mirror status`.");
+                "The copy differs from the source, or was not fully checked; see also `balsa mirror status`.");
     }
 }

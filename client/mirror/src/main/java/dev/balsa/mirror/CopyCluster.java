@@ -2,12 +2,18 @@ package dev.balsa.mirror;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
+import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.GetPrincipalRequest;
+import dev.balsa.proto.v1.GetPrincipalResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.ListAclsRequest;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.ListOffsetsPartition;
@@ -15,6 +21,8 @@ import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -65,13 +73,47 @@ final class CopyCluster {
     }
 
     SortedMap<String, MirrorTopic> mirrors(ListMirrorsRequest.Builder request) {
+        return list(request).topics();
+    }
+
+    /** @param promotionsToken as of the first page, so it is no newer than any topic */
+    record Mirrors(SortedMap<String, MirrorTopic> topics, String promotionsToken) {}
+
+    Mirrors mirrorsWithToken() {
+        return list(ListMirrorsRequest.newBuilder());
+    }
+
+    private Mirrors list(ListMirrorsRequest.Builder request) {
         SortedMap<String, MirrorTopic> mirrors = new TreeMap<>();
+        String token = "";
         do {
             var page = call(MirrorServiceGrpc.getListMirrorsMethod(), request.build());
             page.getMirrorsList().forEach(mirror -> mirrors.put(mirror.getTopic(), mirror));
+            token = token.isEmpty() ? page.getPromotionsToken() : token;
             request.setPageToken(page.getNextPageToken());
         } while (!request.getPageToken().isEmpty());
-        return mirrors;
+        return new Mirrors(mirrors, token);
+    }
+
+    /** Returns all offsets and placeholders of a consumer group. */
+    List<FetchedOffset> offsets(String group) {
+        var request = FetchOffsetsRequest.newBuilder().setGroup(group).build();
+        return call(OffsetServiceGrpc.getFetchOffsetsMethod(), request).getOffsetsList();
+    }
+
+    List<AclEntry> acls() {
+        List<AclEntry> acls = new ArrayList<>();
+        var request = ListAclsRequest.newBuilder();
+        do {
+            var page = call(SecurityServiceGrpc.getListAclsMethod(), request.build());
+            acls.addAll(page.getAclsList());
+            request.setPageToken(page.getNextPageToken());
+        } while (!request.getPageToken().isEmpty());
+        return acls;
+    }
+
+    GetPrincipalResponse principal() {
+        return call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance());
     }
 
     /** Lists the groups of all coordinators. */

@@ -1,11 +1,7 @@
 package dev.balsa.mirror;
 
-import dev.balsa.proto.v1.MirrorTopic;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -14,6 +10,7 @@ import java.util.stream.Stream;
  * @param topics ordered by name
  * @param groups those that have a position in the topics
  * @param comparedRecords the number of records that a full comparison found equal
+ * @param tallies one for each kind of item that is selected
  * @param notes what does not carry over, or differs on purpose
  * @param problems why the command has failed, with remedies; empty if it has succeeded
  */
@@ -21,36 +18,24 @@ public record Findings(
         List<TopicResult> topics,
         List<String> groups,
         long comparedRecords,
+        List<Tally> tallies,
         List<String> notes,
         List<String> problems) {
-    /** Returns findings to which a command adds. */
-    static Findings empty() {
-        return new Findings(new ArrayList<>(), new ArrayList<>(), 0, new ArrayList<>(), new ArrayList<>());
-    }
-
-    void add(MirrorTopic mirror, Action action, long lagOffsets) {
-        topics.add(new TopicResult(
-                mirror.getTopic(), mirror.getPartitions(), action, lagOffsets, new TreeMap<>(mirror.getConfigsMap())));
-    }
-
-    /** Returns an immutable copy without repeated lines. */
-    Findings finish(long equalRecords) {
-        return new Findings(
-                topics.stream().sorted(Comparator.comparing(TopicResult::topic)).toList(),
-                List.copyOf(groups),
-                equalRecords,
-                notes.stream().distinct().toList(),
-                problems.stream().distinct().toList());
+    /** Returns the result of a command that has failed before it could check anything. */
+    public static Findings failure(String problem) {
+        return new Findings(List.of(), List.of(), 0, List.of(), List.of(), List.of(problem));
     }
 
     Findings withNote(String note) {
-        List<String> all = Stream.concat(notes.stream(), Stream.of(note)).toList();
-        return new Findings(topics, groups, comparedRecords, all, problems).finish(comparedRecords);
+        return new Findings(topics, groups, comparedRecords, tallies, with(notes, note), problems);
     }
 
     Findings withProblem(String problem) {
-        List<String> all = Stream.concat(problems.stream(), Stream.of(problem)).toList();
-        return new Findings(topics, groups, comparedRecords, notes, all).finish(comparedRecords);
+        return new Findings(topics, groups, comparedRecords, tallies, notes, with(problems, problem));
+    }
+
+    private static List<String> with(List<String> lines, String line) {
+        return Stream.concat(lines.stream(), Stream.of(line)).distinct().toList();
     }
 
     /** The planned or completed action for a topic. */

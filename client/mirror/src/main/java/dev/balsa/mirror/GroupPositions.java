@@ -4,26 +4,47 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.mirror.Source.Group;
 import dev.balsa.mirror.Source.Position;
-import dev.balsa.proto.v1.FetchOffsetsRequest;
+import dev.balsa.mirror.Tally.Subject;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.MirrorQueue;
 import dev.balsa.proto.v1.MirrorTopic;
-import dev.balsa.proto.v1.OffsetServiceGrpc;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the positions that the selected groups have in some topics, on either side. */
+/** Reads and compares the positions that the selected groups have in some topics, on either side. */
 final class GroupPositions {
-    /** @param version the time of a commit or the id of a queue, which an import must name */
-    record Stored(Position position, long version) {}
+    /**
+     * @param position null for a placeholder
+     * @param version the time of a commit or the id of a queue, which an import must name
+     * @param imported the offset that a mirror last stored
+     */
+    record Stored(@Nullable Position position, long version, OptionalLong imported) {
+        static Stored of(FetchedOffset offset) {
+            return new Stored(
+                    offset.hasOffset() ? new Position(offset.getOffset(), offset.getMetadata()) : null,
+                    offset.getCommittedAtMs(),
+                    offset.hasImportedOffset() ? OptionalLong.of(offset.getImportedOffset()) : OptionalLong.empty());
+        }
+
+        /** Returns whether a client of the copy has committed it. */
+        boolean isLocal() {
+            return position != null && !imported.equals(OptionalLong.of(position.offset()));
+        }
+
+        boolean isAt(Position other) {
+            return position != null && position.offset() == other.offset();
+        }
+    }
 
     private final MirrorContext context;
     private final Set<String> topics;
@@ -66,14 +87,9 @@ final class GroupPositions {
 
     private Map<TopicPartition, Stored> offsets(String group) {
         Map<TopicPartition, Stored> stored = new TreeMap<>();
-        var request = FetchOffsetsRequest.newBuilder().setGroup(group).build();
-        for (FetchedOffset each : context.copy()
-                .call(OffsetServiceGrpc.getFetchOffsetsMethod(), request)
-                .getOffsetsList()) {
-            if (each.hasOffset()) {
-                stored.put(
-                        PartitionMessages.fromProto(each.getTarget()),
-                        new Stored(new Position(each.getOffset(), each.getMetadata()), each.getCommittedAtMs()));
+        for (FetchedOffset each : context.copy().offsets(group)) {
+            if (each.hasOffset() || each.getImportedOffset() < 0) {
+                stored.put(PartitionMessages.fromProto(each.getTarget()), Stored.of(each));
             }
         }
         return stored;
@@ -87,7 +103,7 @@ final class GroupPositions {
                     long offset = i < queue.getStartOffsetsCount() ? queue.getStartOffsets(i) : 0;
                     stored.put(
                             new TopicPartition(mirror.getTopic(), i),
-                            new Stored(new Position(offset, ""), queue.getQueueId()));
+                            new Stored(new Position(offset, ""), queue.getQueueId(), OptionalLong.of(offset)));
                 }
             }
         }
@@ -105,46 +121,106 @@ final class GroupPositions {
         return group.isShare() ? new Position(0, "") : null;
     }
 
+    /** Returns the topics in which a client of the copy has committed. The group's offsets there belong to the copy. */
+    static Set<String> movedTopics(Map<TopicPartition, Stored> copy) {
+        return copy.entrySet().stream()
+                .filter(each -> each.getValue().isLocal())
+                .map(each -> each.getKey().topic())
+                .collect(Collectors.toSet());
+    }
+
     /** Returns the partitions in which the copy does not store what it should. A queue is never removed. */
-    static List<TopicPartition> differing(
+    List<TopicPartition> differing(
             Group group, Map<TopicPartition, Position> source, Map<TopicPartition, Stored> copy) {
         Set<TopicPartition> partitions = new TreeSet<>(source.keySet());
         if (!group.isShare()) {
             partitions.addAll(copy.keySet());
         }
-        return partitions.stream()
-                .filter(partition -> {
-                    Stored stored = copy.get(partition);
-                    return !Objects.equals(
-                            wanted(group, source.get(partition)), stored == null ? null : stored.position());
-                })
-                .toList();
+        Set<String> moved = movedTopics(copy);
+        partitions.removeIf(partition -> {
+            Position wanted = wanted(group, source.get(partition));
+            Stored stored = copy.get(partition);
+            boolean isPromoted = isPromoted(partition);
+            if (wanted == null || stored == null) {
+                return wanted == null && (stored == null || isPromoted || moved.contains(partition.topic()));
+            } else if (isPromoted) {
+                // The group may have continued on the copy, but not at the source.
+                return stored.isAt(wanted) || stored.imported().equals(OptionalLong.of(wanted.offset()));
+            }
+            return moved.contains(partition.topic()) ? stored.isAt(wanted) : wanted.equals(stored.position());
+        });
+        return List.copyOf(partitions);
     }
 
-    /** Adds the groups that have a position, and notes on the positions that Kafka's API does not reveal. */
+    private boolean isPromoted(TopicPartition partition) {
+        TopicState topic = context.topics().get(partition.topic());
+        return topic != null && topic.isPromoted();
+    }
+
+    /** Names the cause and the remedy for the partitions that {@link #differing} has returned. */
+    String difference(
+            String group,
+            List<TopicPartition> differing,
+            Map<TopicPartition, Position> source,
+            Map<TopicPartition, Stored> copy) {
+        String offsets = Texts.some(differing.stream()
+                .map(each -> each + " (" + offset(source.get(each)) + " at the source, "
+                        + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)")
+                .toList());
+        Set<String> moved = movedTopics(copy);
+        if (differing.stream().anyMatch(this::isPromoted)) {
+            return "group " + group + " has another position in a promoted topic: " + offsets
+                    + "; set it on the copy with `balsa group reset-offsets`, or if the copy's is right, leave the group out with --exclude-groups";
+        } else if (differing.stream().anyMatch(each -> moved.contains(each.topic()))) {
+            return "group " + group + " has committed on the copy, and no longer follows the source: " + offsets
+                    + "; if it has moved, leave it out with --exclude-groups, and otherwise run `balsa group delete "
+                    + group + "` on the copy";
+        }
+        return "group " + group + " has another position on the copy in " + offsets;
+    }
+
+    private static String offset(@Nullable Position position) {
+        return position == null || position.offset() < 0 ? "no offset" : "offset " + position.offset();
+    }
+
+    /** Selects the groups that have a position, and notes the positions that Kafka's API does not reveal. */
     static void describe(
-            Map<String, Group> groups, Map<String, Map<TopicPartition, Position>> positions, Findings findings) {
+            Map<String, Group> groups, Map<String, Map<TopicPartition, Position>> positions, Assessment assessment) {
+        assessment.select(Subject.GROUPS, List.of());
         groups.forEach((name, group) -> {
             var own = positions.getOrDefault(name, Map.of());
             if (own.isEmpty()) {
                 return;
             }
-            findings.groups().add(name);
+            assessment.addGroup(name);
+            assessment.select(Subject.GROUPS, List.of(name));
             var negative = own.entrySet().stream()
                     .filter(each -> each.getValue().offset() < 0)
                     .map(Map.Entry::getKey)
                     .toList();
             if (group.isShare()) {
-                findings.notes()
-                        .add("share group " + name + " keeps only its start offsets, so it receives later records again"
-                                + (negative.isEmpty()
-                                        ? ""
-                                        : "; it has none in " + Texts.some(negative)
-                                                + ", and starts there at the oldest record"));
+                assessment.note("share group " + name
+                        + " keeps only its start offsets, so it receives later records again"
+                        + (negative.isEmpty()
+                                ? ""
+                                : "; it has none in " + Texts.some(negative)
+                                        + ", and starts there at the oldest record"));
             } else if (!negative.isEmpty()) {
-                findings.notes()
-                        .add("group " + name + " has a negative offset in " + Texts.some(negative)
-                                + "; it gets none, so its auto.offset.reset applies");
+                assessment.note("group " + name + " has a negative offset in " + Texts.some(negative)
+                        + "; it gets none, so its auto.offset.reset applies");
+            }
+        });
+    }
+
+    /** Notes the groups that have continued on the copy, since a test may have done that in their name. */
+    static void describeMoved(Map<String, Map<TopicPartition, Stored>> copy, Assessment assessment) {
+        copy.forEach((group, own) -> {
+            List<String> local = own.entrySet().stream()
+                    .filter(each -> each.getValue().isLocal())
+                    .map(each -> offset(each.getValue().position()) + " of " + each.getKey())
+                    .toList();
+            if (!local.isEmpty()) {
+                assessment.note("group " + group + " keeps what it has committed on the copy: " + Texts.some(local));
             }
         });
     }
@@ -154,8 +230,11 @@ final class GroupPositions {
                 + ", which is not copied; reset it at the source, or leave the group out with --exclude-groups";
     }
 
-    /** Describes the groups with a position on the copy that the source lacks: local ones, or deleted ones. */
-    List<String> onlyOnCopy(Set<String> atSource) {
+    /**
+     * Notes the groups with a position on the copy that the source does not list: local ones, or deleted ones. It fails
+     * for those that the source has only left out, as it does for an unavailable coordinator or a missing right.
+     */
+    void describeOnlyOnCopy(Set<String> atSource, Assessment assessment) {
         Map<String, Group> local = new TreeMap<>();
         context.copy().groups().forEach(name -> local.put(name, new Group(name, false, false)));
         context.activeTopics()
@@ -165,9 +244,19 @@ final class GroupPositions {
         local.keySet()
                 .removeIf(name ->
                         atSource.contains(name) || !context.settings().groups().contains(name));
-        return onCopy(local).values().entrySet().stream()
-                .filter(each -> !each.getValue().isEmpty())
-                .map(each -> "group " + each.getKey() + " exists only on the copy, and keeps its position there")
-                .toList();
+        var stored = onCopy(local).values();
+        stored.values().removeIf(Map::isEmpty);
+        var unlisted = atSource(stored.entrySet().stream()
+                .filter(each -> each.getValue().values().stream().anyMatch(one -> one.imported().isPresent()))
+                .map(each -> Objects.requireNonNull(local.get(each.getKey())))
+                .toList());
+        assessment.notChecked(Subject.GROUPS, "the source no longer lists, and cannot describe, group ", unlisted.errors());
+        for (String name : stored.keySet()) {
+            if (!unlisted.values().getOrDefault(name, Map.of()).isEmpty()) {
+                assessment.notChecked(Subject.GROUPS, name, "the source has not listed group " + name + "; repeat this command");
+            } else if (!unlisted.errors().containsKey(name)) {
+                assessment.note("group " + name + " exists only on the copy, and keeps its position there");
+            }
+        }
     }
 }

@@ -13,13 +13,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -28,6 +35,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 record KafkaGroups(Admin admin, KafkaCalls calls) {
     private static final String OFFSETS_TOPIC = "__consumer_offsets";
     private static final Position NEGATIVE = new Position(-1, "");
+
+    /** Bounds the partitions, over all groups, that one request for pending offsets names. */
+    private static final int MAX_ASKED_PARTITIONS = 50_000;
 
     List<Group> list() {
         var listed = admin.listGroups().all();
@@ -89,8 +99,71 @@ record KafkaGroups(Admin admin, KafkaCalls calls) {
         });
     }
 
-    /** Kafka's admin client omits a partition whose offset is not stable. */
+    /**
+     * Kafka keeps a pending offset in the group's partition of the offsets topic, whose last stable offset it holds back.
+     * Balsa has no such topic.
+     */
+    Collection<String> inTransactions(Collection<String> groups) {
+        try {
+            var described = calls.find(
+                    admin.describeTopics(List.of(OFFSETS_TOPIC)).allTopicNames(),
+                    UnknownTopicOrPartitionException.class::isInstance);
+            if (described.isEmpty()) {
+                return mayHaveOpenTransactions() ? groups : List.of();
+            }
+            int count = Objects.requireNonNull(described.get().get(OFFSETS_TOPIC))
+                    .partitions()
+                    .size();
+            var ends = latestOffsets(count, IsolationLevel.READ_UNCOMMITTED);
+            var stable = latestOffsets(count, IsolationLevel.READ_COMMITTED);
+            return groups.stream()
+                    .filter(group -> {
+                        int partition = group.hashCode() == Integer.MIN_VALUE ? 0 : Math.abs(group.hashCode()) % count;
+                        return stable.get(partition) < ends.get(partition);
+                    })
+                    .toList();
+        } catch (MirrorException e) {
+            if (e.kind() != MirrorException.Kind.REJECTED) {
+                throw e;
+            }
+            return groups;
+        }
+    }
+
+    private List<Long> latestOffsets(int partitions, IsolationLevel isolation) {
+        var names = IntStream.range(0, partitions)
+                .mapToObj(number -> KafkaCalls.toKafka(new TopicPartition(OFFSETS_TOPIC, number)))
+                .toList();
+        var listed = admin.listOffsets(
+                names.stream().collect(Collectors.toMap(name -> name, _ -> OffsetSpec.latest())),
+                new ListOffsetsOptions(isolation));
+        return names.stream()
+                .map(name -> calls.get(listed.partitionResult(name)).offset())
+                .toList();
+    }
+
+    private boolean mayHaveOpenTransactions() {
+        var open = new ListTransactionsOptions()
+                .filterStates(List.of(TransactionState.ONGOING, TransactionState.PREPARE_COMMIT));
+        return new KafkaSecurity(admin, calls).hidesTransactions()
+                || !calls.get(admin.listTransactions(open).all()).isEmpty();
+    }
+
     Lookup<String, List<TopicPartition>> pendingOffsets(Map<String, List<TopicPartition>> partitions) {
+        Lookup<String, List<TopicPartition>> pending = new Lookup<>();
+        int most = partitions.values().stream().mapToInt(List::size).max().orElse(1);
+        partitions.entrySet().stream()
+                .gather(Gatherers.windowFixed(Math.max(1, MAX_ASKED_PARTITIONS / Math.max(1, most))))
+                .map(some -> unstable(some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue))))
+                .forEach(some -> {
+                    pending.values().putAll(some.values());
+                    pending.errors().putAll(some.errors());
+                });
+        return pending;
+    }
+
+    /** Kafka's admin client omits a partition whose offset is not stable. */
+    private Lookup<String, List<TopicPartition>> unstable(Map<String, List<TopicPartition>> partitions) {
         Map<String, ListConsumerGroupOffsetsSpec> specs = new HashMap<>();
         partitions.forEach((group, own) ->
                 specs.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(KafkaCalls.toKafka(own))));

@@ -8,8 +8,12 @@ import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.ClientQuotaEntity;
 import dev.balsa.proto.v1.ClientQuotaEntry;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -21,7 +25,9 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.DelegationTokenDisabledException;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedByAuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -29,14 +35,19 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 
 /** The ACLs, quotas and identities of a {@link KafkaSource}. */
 record KafkaSecurity(Admin admin, KafkaCalls calls) {
-    /** Only a principal that may describe every topic learns that this one does not exist. */
-    private static final String PROBED_TOPIC = "0-balsa-mirror-probe";
+    /** Only a principal that may describe every resource of a type learns that none has this name. */
+    private static final String PROBED_NAME = "0-balsa-mirror-probe";
 
-    Source.Acls acls() {
-        var acls = new Source.Acls(new ArrayList<>(), new ArrayList<>());
-        for (AclBinding acl : calls.find(
+    /** Returns nothing if the source has no authorizer. */
+    Optional<Source.Acls> acls() {
+        return calls.find(
                         admin.describeAcls(AclBindingFilter.ANY).values(), SecurityDisabledException.class::isInstance)
-                .orElse(List.of())) {
+                .map(KafkaSecurity::convert);
+    }
+
+    private static Source.Acls convert(Collection<AclBinding> bindings) {
+        var acls = new Source.Acls(new ArrayList<>(), new ArrayList<>());
+        for (AclBinding acl : bindings) {
             try {
                 acls.entries()
                         .add(AclEntry.newBuilder()
@@ -108,20 +119,42 @@ record KafkaSecurity(Admin admin, KafkaCalls calls) {
                         .map(TransactionListing::transactionalId)
                         .sorted()
                         .toList()));
-        note(
-                notes,
-                "some groups may be hidden",
-                admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
-                        .authorizedOperations(),
-                allowed -> allowed.contains(AclOperation.DESCRIBE)
-                        ? ""
-                        : "the mirror lacks DESCRIBE on the source cluster");
-        note(
-                notes,
-                "some topics may be hidden",
-                admin.describeTopics(List.of(PROBED_TOPIC)).allTopicNames(),
-                _ -> "");
         return notes;
+    }
+
+    Set<Tally.Subject> hiddenSubjects() {
+        Set<Tally.Subject> hidden = EnumSet.noneOf(Tally.Subject.class);
+        if (isDenied(admin.describeTopics(List.of(PROBED_NAME)).allTopicNames())) {
+            hidden.add(Tally.Subject.TOPICS);
+        }
+        var cluster = admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
+        if (!calls.find(cluster.authorizedOperations(), _ -> false)
+                        .orElse(Set.of())
+                        .contains(AclOperation.DESCRIBE)
+                && isDenied(admin.listConsumerGroupOffsets(PROBED_NAME).all())) {
+            hidden.add(Tally.Subject.GROUPS);
+        }
+        return hidden;
+    }
+
+    boolean hidesTransactions() {
+        return isDenied(admin.describeTransactions(List.of(PROBED_NAME)).all());
+    }
+
+    private boolean isDenied(KafkaFuture<?> probe) {
+        try {
+            calls.find(
+                    probe,
+                    error -> error instanceof UnknownTopicOrPartitionException
+                            || error instanceof GroupIdNotFoundException
+                            || error instanceof TransactionalIdNotFoundException);
+            return false;
+        } catch (MirrorException e) {
+            if (e.kind() != MirrorException.Kind.REJECTED) {
+                throw e;
+            }
+            return true;
+        }
     }
 
     /** @param detail is empty if there is nothing to note */
@@ -139,7 +172,6 @@ record KafkaSecurity(Admin admin, KafkaCalls calls) {
     private static boolean isAbsence(Throwable error) {
         return error instanceof UnsupportedVersionException
                 || error instanceof DelegationTokenDisabledException
-                || error instanceof UnsupportedByAuthenticationException
-                || error instanceof UnknownTopicOrPartitionException;
+                || error instanceof UnsupportedByAuthenticationException;
     }
 }

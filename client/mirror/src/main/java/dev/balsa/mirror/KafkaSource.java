@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -45,6 +46,7 @@ public final class KafkaSource implements Source, AutoCloseable {
             new HashMap<>(Map.of("client.id", "balsa-mirror", "metric.reporters", "", "enable.metrics.push", false));
     private final FetchSize fetchSize = new FetchSize();
     private @Nullable Admin admin;
+    private boolean hasSeenAuthorizer;
 
     /** @param options those of Kafka's clients. The mirror overrides the ones that its correctness depends on. */
     public KafkaSource(ThreadScheduler scheduler, Map<String, String> options) {
@@ -232,13 +234,31 @@ public final class KafkaSource implements Source, AutoCloseable {
     }
 
     @Override
+    public Collection<String> groupsInTransactions(Collection<String> groups) {
+        return groups.isEmpty() ? groups : new KafkaGroups(admin(), calls).inTransactions(groups);
+    }
+
+    @Override
     public Lookup<String, Set<String>> assignedTopics(Collection<Group> groups) {
         return new KafkaGroups(admin(), calls).assignedTopics(groups);
     }
 
     @Override
     public Source.Acls acls() {
-        return new KafkaSecurity(admin(), calls).acls();
+        Optional<Source.Acls> acls = new KafkaSecurity(admin(), calls).acls();
+        if (acls.isEmpty() && hasSeenAuthorizer) {
+            // Its ACLs are not deleted, so those of the copy must stay.
+            throw new MirrorException(
+                    MirrorException.Kind.REJECTED,
+                    "the source no longer has an authorizer; enable it again, or omit --acls");
+        }
+        hasSeenAuthorizer = acls.isPresent();
+        return acls.orElseGet(() -> new Source.Acls(List.of(), List.of()));
+    }
+
+    @Override
+    public Set<Tally.Subject> hiddenSubjects() {
+        return new KafkaSecurity(admin(), calls).hiddenSubjects();
     }
 
     @Override

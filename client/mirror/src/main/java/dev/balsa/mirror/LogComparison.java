@@ -80,14 +80,18 @@ final class LogComparison {
         this.progress = new Progress(context);
     }
 
-    /** Compares all offsets that both sides have. Retention and compaction may interfere, so a failure is repeated. */
-    Lookup<PartitionState, Result> compareAll(List<PartitionState> partitions) {
+    /**
+     * Compares the offsets that both sides have. Retention and compaction may interfere, so a failure is repeated.
+     *
+     * @param lastOffsets limits the comparison to the end of each partition
+     */
+    Lookup<PartitionState, Result> compareAll(List<PartitionState> partitions, long lastOffsets) {
         Lookup<PartitionState, Result> results = new Lookup<>();
         List<PartitionState> remaining = partitions;
         for (int attempt = 0; attempt < 2 && !remaining.isEmpty(); attempt++) {
             remaining.forEach(partition -> results.values().remove(partition));
             results.errors().clear();
-            Map<Boolean, List<Scan>> scans = wholeRanges(remaining, attempt > 0, results.errors()).stream()
+            Map<Boolean, List<Scan>> scans = wholeRanges(remaining, lastOffsets, attempt > 0, results.errors()).stream()
                     .collect(Collectors.partitioningBy(
                             scan -> scan.partition.topic().isCompacted()
                                     && scan.endOffset - scan.readOffset > RecordDiff.MAX_KEYS / partitions.size()));
@@ -116,7 +120,10 @@ final class LogComparison {
 
     /** @param isFinal whether a difference in these ranges is reported */
     private List<Scan> wholeRanges(
-            List<PartitionState> partitions, boolean isFinal, Map<PartitionState, MirrorException> errors) {
+            List<PartitionState> partitions,
+            long lastOffsets,
+            boolean isFinal,
+            Map<PartitionState, MirrorException> errors) {
         var ends = context.copy().endOffsets(partitions);
         if (isFinal) {
             try {
@@ -135,7 +142,7 @@ final class LogComparison {
                 long endOffset = partition.topic().isPromoted() ? partition.promotedEndOffset() : ends.get(partition);
                 scans.add(new Scan(
                         partition,
-                        Math.max(starts.get(partition), bounds.startOffset()),
+                        Math.max(Math.max(starts.get(partition), bounds.startOffset()), endOffset - lastOffsets),
                         Math.min(endOffset, bounds.stableOffset())));
             } catch (MirrorException e) {
                 errors.put(partition, e);

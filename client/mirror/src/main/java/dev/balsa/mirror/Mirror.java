@@ -51,7 +51,9 @@ public final class Mirror {
     /** Compares every record, the bounds, the options and the groups' positions. Stores the result for health. */
     public Findings verify() {
         return repeatIfPromoted(
-                (context, _) -> new Verification(context, new TopicSync(context), Findings.empty()).run(), List.of());
+                (context, _) ->
+                        new Verification(context, new TopicSync(context), new Assessment(context.settings())).run(),
+                List.of());
     }
 
     /**
@@ -64,8 +66,8 @@ public final class Mirror {
     }
 
     /**
-     * Starts a failed command again if another one has promoted one of its topics meanwhile. The records and commits of
-     * that topic's clients look like differences, and the remedy for those would delete them.
+     * Starts a command again if another one has promoted one of its topics meanwhile. Its remaining steps have skipped
+     * that topic, or have taken the records and commits of its clients for differences, whose remedy would delete them.
      *
      * @param overtaken the state in which earlier attempts have left such topics; the command receives it
      */
@@ -76,7 +78,7 @@ public final class Mirror {
         try (var _ = context.tasks()) {
             Findings findings = command.apply(context, overtaken);
             try {
-                promoted = findings.problems().isEmpty() ? List.of() : promotedDuring(context);
+                promoted = promotedDuring(context);
             } catch (MirrorException e) {
                 return findings.withProblem("cannot tell whether another command has promoted topics meanwhile: "
                         + e.getMessage() + "; repeat this command before you delete a topic");

@@ -4,7 +4,11 @@ import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.PromoteMirrorsRequest;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -20,69 +24,95 @@ public final class MirrorAdmin {
         this.settings = settings;
     }
 
-    /** Returns the last reports on the selected topics, by name. Needs no controller quorum. */
+    /**
+     * Returns the last reports on the selected topics, by name. A pattern that matches no mirror is listed as one that
+     * is {@linkplain TopicStatus.State#NOT_MIRRORED not mirrored}. Needs no controller quorum.
+     */
     public List<TopicStatus> status() {
-        return selected(ListMirrorsRequest.newBuilder().setAllowStale(true))
-                .map(TopicStatus::of)
+        var mirrors = copy.mirrors(ListMirrorsRequest.newBuilder().setAllowStale(true));
+        return Stream.concat(
+                        selected(mirrors).map(TopicStatus::of),
+                        settings.topics().unmatched(mirrors.keySet()).stream().map(TopicStatus::notMirrored))
                 .toList();
     }
 
-    private Stream<MirrorTopic> selected(ListMirrorsRequest.Builder request) {
-        return copy.mirrors(request).values().stream()
-                .filter(mirror -> settings.topics().contains(mirror.getTopic()));
+    private Stream<MirrorTopic> selected(SortedMap<String, MirrorTopic> mirrors) {
+        return mirrors.values().stream().filter(mirror -> settings.topics().contains(mirror.getTopic()));
     }
 
-    /** Makes the selected mirrors writable as they are, and returns their last known lag. Can be repeated. */
+    /** Like {@link #forcePromotion(Consumer)}, without a confirmation. */
     public Findings forcePromotion() {
-        Findings findings = Findings.empty();
+        return forcePromotion(_ -> {});
+    }
+
+    /**
+     * Makes the selected mirrors writable as they are, and returns their last known lag. Can be repeated.
+     *
+     * @param confirm receives the consequences before anything is changed, and may throw to cancel the promotion
+     */
+    public Findings forcePromotion(Consumer<List<String>> confirm) {
+        var assessment = new Assessment();
         copy.refreshMetadata();
-        List<TopicState> topics = selected(ListMirrorsRequest.newBuilder())
+        var all = copy.mirrors();
+        List<TopicState> topics = selected(all)
                 .map(mirror -> new TopicState(mirror, settings.tuning()))
                 .toList();
         List<TopicState> mirrors = topics.stream().filter(TopicState::isActive).toList();
         List<String> sources =
                 mirrors.stream().map(TopicState::sourceClusterId).distinct().toList();
+        settings.topics()
+                .unmatched(all.keySet())
+                .forEach(pattern ->
+                        assessment.fail("no mirror matches --topics " + pattern + "; see `balsa mirror status`"));
         // Without a connection, an address does not tell which of them is lost.
         if (sources.size() > 1 && settings.topics().included().isEmpty()) {
-            findings.problems()
-                    .add("this cluster mirrors several sources (" + String.join(", ", sources)
-                            + "); name the topics to promote with --topics");
-            return findings.finish(0);
+            assessment.fail("this cluster mirrors several sources (" + String.join(", ", sources)
+                    + "); name the topics to promote with --topics");
+        } else if (topics.isEmpty()) {
+            assessment.fail("no selected topic is a mirror; see `balsa mirror status`");
         }
-        if (topics.isEmpty()) {
-            findings.problems().add("no selected topic is a mirror; see `balsa mirror status`");
-        } else if (!mirrors.isEmpty()) {
-            var ends = copy.endOffsets(mirrors.stream()
-                    .flatMap(topic -> topic.partitions().stream())
-                    .toList());
-            promote(copy, mirrors, partition -> ends.values().getOrDefault(partition, -1L));
-            findings.notes()
-                    .add(
-                            "the lag is that of the last report, and omits what the source received later; nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial, and groups may read records again");
+        if (assessment.hasProblems()) {
+            return assessment.finish();
+        }
+        List<String> consequences = consequences(topics);
+        confirm.accept(consequences);
+        consequences.forEach(assessment::note);
+        if (!mirrors.isEmpty()) {
+            // The confirmation may have taken minutes.
+            promote(copy, mirrors, new FailoverOffsets(tasks, copy, mirrors)::endOffset);
         }
         // Also for topics that were promoted already, by a command that may have died just afterwards.
-        findings.notes()
-                .addAll(new TrailingOffsets(tasks, copy)
-                        .raise(topics.stream()
-                                .flatMap(topic -> topic.partitions().stream())
-                                .toList()));
+        new FailoverOffsets(tasks, copy, topics).correct(assessment);
+        topics.forEach(topic -> assessment.add(
+                topic.mirror(),
+                topic.isPromoted() ? Findings.Action.ALREADY_PROMOTED : Findings.Action.PROMOTED,
+                topic.isPromoted() ? -1 : TopicStatus.of(topic.mirror()).lagOffsets()));
+        return assessment.finish();
+    }
+
+    private List<String> consequences(List<TopicState> topics) {
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                "the lag is that of the last report, and omits what the source received later; nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial");
         for (TopicState topic : topics) {
             TopicStatus status = TopicStatus.of(topic.mirror());
-            findings.add(
-                    topic.mirror(),
-                    topic.isPromoted() ? Findings.Action.ALREADY_PROMOTED : Findings.Action.PROMOTED,
-                    status.lagOffsets());
-            if (topic.hasStoredDivergence()) {
-                findings.notes()
-                        .add("topic " + topic.name() + " is an exception, and no prefix of its source: "
-                                + topic.mirror().getLink().getDivergence());
-            } else if (topic.isActive() && status.state() != TopicStatus.State.COPYING) {
-                findings.notes()
-                        .add("topic " + topic.name()
-                                + " was not being copied, so it may lack more than its last known lag");
+            if (topic.isPromoted()) {
+                lines.add("topic " + topic.name() + " was promoted at "
+                        + Instant.ofEpochMilli(topic.mirror().getLink().getPromotedAtMs())
+                        + ", and lacks all that the source has received since");
+            } else if (topic.hasStoredDivergence()) {
+                lines.add("topic " + topic.name() + " is an exception, and no prefix of its source: "
+                        + topic.mirror().getLink().getDivergence());
+            } else if (status.state() != TopicStatus.State.COPYING) {
+                lines.add(
+                        "topic " + topic.name() + " was not being copied, so it may lack more than its last known lag");
             }
+            status.details().stream().filter(line -> !lines.contains(line)).forEach(lines::add);
         }
-        return findings.finish(0);
+        lines.addAll(new FailoverOffsets(tasks, copy, topics).describe());
+        lines.add(
+                "a group whose first commit no mirror has seen is unknown here, and starts where its auto.offset.reset says");
+        return lines;
     }
 
     static void promote(CopyCluster copy, List<TopicState> topics, Function<PartitionState, Long> endOffset) {

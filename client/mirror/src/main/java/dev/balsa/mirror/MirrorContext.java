@@ -9,6 +9,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the parts of a command share.
@@ -42,6 +44,10 @@ record MirrorContext(
     /** Returns the topics that are not promoted, and that the source still has. */
     List<TopicState> activeTopics() {
         return topics.values().stream().filter(TopicState::isActive).toList();
+    }
+
+    Map<String, TopicState> activeTopicsByName() {
+        return activeTopics().stream().collect(Collectors.toMap(TopicState::name, topic -> topic));
     }
 
     /** Returns the matching partitions of the active topics. */
@@ -80,6 +86,31 @@ record MirrorContext(
         result.errors().putAll(confirmIdentity(result.values().keySet()));
         result.values().keySet().removeAll(result.errors().keySet());
         return result;
+    }
+
+    /**
+     * Returns why the source may have lost data, or null. What such a source lacks is not taken for deleted, so call
+     * this after reading it. Does not throw.
+     */
+    @Nullable
+    String suspectedLoss() {
+        Map<PartitionState, Long> ends = new TreeMap<>();
+        allPartitions().stream()
+                .filter(partition -> !partition.topic().isPromoted())
+                .forEach(partition -> ends.put(partition, partition.endOffset()));
+        var bounds = sourceBounds(ends.keySet()).values();
+        return ends.entrySet().stream()
+                .filter(each -> {
+                    Bounds now = bounds.get(each.getKey());
+                    return now == null
+                            || now.endOffset() < each.getValue()
+                            || now.epoch() > each.getKey().verifiedEpoch()
+                            || each.getKey().divergence() != null
+                            || each.getKey().topic().hasStoredDivergence();
+                })
+                .findFirst()
+                .map(each -> "the source may have lost data in " + each.getKey() + "; see `balsa mirror status`")
+                .orElse(null);
     }
 
     /**

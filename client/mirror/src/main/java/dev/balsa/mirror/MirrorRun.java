@@ -1,8 +1,8 @@
 package dev.balsa.mirror;
 
+import dev.balsa.mirror.Tally.Subject;
 import dev.balsa.proto.v1.MirrorState;
 import dev.balsa.proto.v1.Reason;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -62,6 +62,7 @@ final class MirrorRun {
             return rejected(List.of(
                     "the source's address now leads to another cluster, " + topics.clusterId() + "; correct --source"));
         }
+        boolean isFirst = clusterId == null;
         if (clusterId == null) {
             var errors = update(topics.unmirrored(), true).errors();
             errors.values().removeIf(error -> error.kind() == MirrorException.Kind.UNAVAILABLE);
@@ -69,19 +70,21 @@ final class MirrorRun {
                 return rejected(Texts.errors("topic ", errors));
             }
             clusterId = topics.clusterId();
-            startTasks(clusterId);
+            startCopying();
         }
         var updates = update(
                 Stream.concat(topics.unmirrored().stream(), topics.mirrored().stream())
                         .toList(),
                 false);
-        List<String> warnings = new ArrayList<>(Texts.errors("cannot create or update topic ", updates.errors()));
-        Set<String> latest = new LinkedHashSet<>(settingNotes);
-        for (TopicSync.Update update : updates.values().values()) {
-            warnings.addAll(update.warnings());
-            latest.addAll(update.notes());
+        if (isFirst) {
+            // Until now, the topics would not have counted as the mirror's.
+            startSyncing(topics.clusterId());
         }
-        reporter.warn("topics", warnings);
+        Assessment assessment = assess(updates);
+        reporter.count(assessment);
+        reporter.warn("topics", assessment.problems());
+        Set<String> latest = new LinkedHashSet<>(settingNotes);
+        latest.addAll(assessment.notes());
         latest.stream()
                 .filter(note -> !notes.contains(note))
                 .forEach(note -> context.log().accept("note: " + note));
@@ -93,6 +96,28 @@ final class MirrorRun {
                 && partitions.stream()
                         .allMatch(each -> each.report(context.nowMs()).getState() == MirrorState.MIRROR_STATE_STOPPED);
         return areAllStopped ? rejected(reporter.causes(MirrorState.MIRROR_STATE_STOPPED)) : null;
+    }
+
+    private Assessment assess(Lookup<String, TopicSync.Update> updates) {
+        var assessment = new Assessment();
+        assessment.select(Subject.TOPICS, updates.values().keySet());
+        updates.values().values().forEach(update -> update.describe(assessment));
+        updates.errors()
+                .forEach((name, error) -> assessment.differs(
+                        Subject.TOPICS, name, "cannot create or update topic " + name + ": " + error.getMessage()));
+        topics.abandoned()
+                .forEach(
+                        name -> assessment.differs(
+                                Subject.TOPICS,
+                                name,
+                                "topic " + name
+                                        + " was promoted and then deleted on the copy; restart the mirror to copy it again, or delete it at the source"));
+        context.allPartitions().stream()
+                .filter(each -> !each.topic().isPromoted()
+                        && each.report(context.nowMs()).getState() == MirrorState.MIRROR_STATE_STOPPED)
+                .forEach(each -> assessment.differs(Subject.TOPICS, each.topic().name()));
+        assessment.complete(Subject.TOPICS);
+        return assessment;
     }
 
     /** A topic that was promoted since its discovery is no error. The next discovery leaves it out. */
@@ -130,12 +155,11 @@ final class MirrorRun {
         }
     }
 
-    private void startTasks(String sourceClusterId) {
+    private void startCopying() {
         Tasks tasks = context.tasks();
         var copier = new RecordCopier(context, writer, _ -> true);
         var watcher = new BoundsWatcher(context, copier::idleMs);
         var audit = new TombstoneAudit(context);
-        var settings = new SettingsSync(context, false);
         tasks.repeat(tasks.pauseMs(), new PositionFinder(context)::step);
         tasks.repeat(tasks.pauseMs(), copier::step);
         tasks.repeat(context.intervalMs() / 2, () -> {
@@ -151,13 +175,24 @@ final class MirrorRun {
                 () -> Texts.errors(
                         "cannot move the log start of ", watcher.followStarts().errors()));
         repeat("deleted records", context.intervalMs() / 2, watcher::missingStarts);
-        repeat("group offsets", context.intervalMs(), new GroupSync(context, topics::isExpected)::sync);
+    }
+
+    private void startSyncing(String sourceClusterId) {
+        var groups = new GroupSync(context, topics::isExpected);
+        var settings = new SettingsSync(context, topics, SettingsSync.Mode.RUN);
+        repeat("group offsets", context.intervalMs(), () -> {
+            Assessment result = groups.sync();
+            reporter.onOffsetsCopied(groups.copiedAtMs());
+            reporter.count(result);
+            return result.problems();
+        });
         repeat("settings", 2 * context.intervalMs(), () -> {
             if (context.activeTopics().isEmpty()) {
                 return List.of();
             }
-            SettingsSync.Result result = settings.sync(sourceClusterId);
+            Assessment result = settings.sync(sourceClusterId, List.of());
             settingNotes = result.notes();
+            reporter.count(result);
             return result.problems();
         });
     }

@@ -1,11 +1,41 @@
 package dev.balsa.mirror;
 
 import dev.balsa.common.record.CompressionType;
+import java.util.EnumSet;
 import java.util.Set;
 
-/** The configuration of a mirror: its topics and groups, write options and timeouts. */
+/**
+ * The configuration of a mirror: its topics and groups, write options and timeouts.
+ *
+ * @param settings selects ACLs, quotas and group options, by the names under which the commands print them
+ */
 public record MirrorSettings(
-        Selection topics, Selection groups, boolean copiesAcls, boolean copiesQuotas, Writes writes, Tuning tuning) {
+        Selection topics,
+        Selection groups,
+        Selection settings,
+        boolean copiesAcls,
+        boolean copiesQuotas,
+        Writes writes,
+        Tuning tuning) {
+    /** Excludes no setting by name. */
+    public MirrorSettings(
+            Selection topics,
+            Selection groups,
+            boolean copiesAcls,
+            boolean copiesQuotas,
+            Writes writes,
+            Tuning tuning) {
+        this(topics, groups, Selection.ALL, copiesAcls, copiesQuotas, writes, tuning);
+    }
+
+    /** Returns the kinds of items that are copied. */
+    Set<Tally.Subject> subjects() {
+        Set<Tally.Subject> subjects = EnumSet.allOf(Tally.Subject.class);
+        subjects.removeIf(subject ->
+                (subject == Tally.Subject.ACLS && !copiesAcls) || (subject == Tally.Subject.QUOTAS && !copiesQuotas));
+        return subjects;
+    }
+
     /**
      * @param bytesPerSecond limits the batches that are written, after compression; 0 for no limit
      * @param compression for topics whose {@code compression.type} is {@code producer}

@@ -117,6 +117,13 @@ final class PartitionState implements Comparable<PartitionState> {
         return name.partition() < link.getPromotedEndOffsetsCount() ? link.getPromotedEndOffsets(name.partition()) : -1;
     }
 
+    /** Returns whether the copy has yet to reach the source's end as of its creation. */
+    boolean isInFirstCopy() {
+        MirrorLink link = topic.mirror().getLink();
+        return name.partition() < link.getFirstCopyEndOffsetsCount()
+                && endOffset < link.getFirstCopyEndOffsets(name.partition());
+    }
+
     /** Returns whether the copy has everything that the source had with these offsets. */
     boolean hasReached(Bounds bounds) {
         return isPositioned() && endOffset >= bounds.endOffset() && verifiedEpoch >= bounds.epoch();

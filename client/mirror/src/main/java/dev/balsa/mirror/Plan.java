@@ -4,10 +4,11 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.mirror.Source.Group;
+import dev.balsa.mirror.Tally.Subject;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
@@ -16,41 +17,49 @@ import java.util.stream.Stream;
 final class Plan {
     private final MirrorContext context;
     private final TopicSync topics;
-    private final Findings findings = Findings.empty();
+    private final Assessment assessment;
 
     Plan(MirrorContext context) {
         this.context = context;
         this.topics = new TopicSync(context);
+        this.assessment = new Assessment(context.settings());
     }
 
     Findings run() {
         context.tasks().retryRun(() -> topics.discover(0));
-        for (TopicState topic : context.topics().values()) {
-            if (topic.isPromoted()) {
-                findings.add(topic.mirror(), Findings.Action.ALREADY_PROMOTED, -1);
-            } else if (topic.lossCause() != null) {
-                findings.problems().add("topic " + topic.name() + ": " + topic.lossCause());
-            }
-        }
+        new SelectionCheck(context, topics).run(assessment);
+        context.topics().values().stream()
+                .filter(TopicState::isPromoted)
+                .forEach(topic -> assessment.add(topic.mirror(), Findings.Action.ALREADY_PROMOTED, -1));
+        new PromotedTopics(context).compareBounds(assessment);
         var updates = topics.update(
                 Stream.concat(topics.unmirrored().stream(), topics.mirrored().stream())
                         .toList(),
                 true);
-        findings.problems().addAll(Texts.errors("topic ", updates.errors()));
-        updates.values().values().forEach(update -> findings.notes().addAll(update.notes()));
+        updates.errors().forEach((name, error) -> {
+            String problem = "topic " + name + ": " + error.getMessage();
+            if (error.kind() == MirrorException.Kind.REJECTED) {
+                assessment.differs(Subject.TOPICS, name, problem);
+            } else {
+                assessment.notChecked(Subject.TOPICS, name, problem);
+            }
+        });
+        updates.values().values().forEach(update -> update.describe(assessment));
         List<TopicState> planned =
                 updates.values().values().stream().map(TopicSync.Update::topic).toList();
         var source = context.sourceBounds(
                 planned.stream().flatMap(topic -> topic.partitions().stream()).toList());
-        findings.problems().addAll(Texts.errors("", source.errors()));
+        source.errors()
+                .forEach((partition, error) -> assessment.notChecked(
+                        Subject.TOPICS, partition.topic().name(), partition + ": " + error.getMessage()));
         var ends = context.copy().endOffsets(context.partitions(_ -> true)).values();
         planned.forEach(topic -> planTopic(topic, source.values(), ends));
+        assessment.complete(Subject.TOPICS);
         planGroups(updates.values().keySet(), source.values());
-        SettingsSync.Result settings = new SettingsSync(context, true).sync(topics.clusterId());
-        findings.notes().addAll(settings.notes());
-        findings.problems().addAll(settings.problems());
+        assessment.addAll(new SettingsSync(context, topics, SettingsSync.Mode.PLAN)
+                .sync(topics.clusterId(), updates.values().keySet()));
         noteOmissions();
-        return findings.finish(0);
+        return assessment.finish();
     }
 
     private void planTopic(TopicState topic, Map<PartitionState, Bounds> source, Map<PartitionState, Long> ends) {
@@ -65,14 +74,20 @@ final class Plan {
                                     bounds.endOffset()
                                             - Math.max(bounds.startOffset(), ends.getOrDefault(partition, 0L)));
         }
+        TopicState existing = context.topics().get(topic.name());
+        if (existing != null && existing.hasStoredDivergence()) {
+            assessment.differs(
+                    Subject.TOPICS,
+                    topic.name(),
+                    existing.mirror().getLink().getDivergence() + "; " + existing.remedy());
+        }
         Findings.Action action = context.topics().containsKey(topic.name())
                 ? Findings.Action.CONTINUE
                 : topics.existsOnCopy(topic.name()) ? Findings.Action.ADOPT : Findings.Action.CREATE;
-        findings.add(topic.mirror(), action, lag);
+        assessment.add(topic.mirror(), action, lag);
         if (topic.isPurgedByStreams()) {
-            findings.notes()
-                    .add("topic " + topic.name()
-                            + ": the records that Kafka Streams has processed and deleted are skipped");
+            assessment.note(
+                    "topic " + topic.name() + ": the records that Kafka Streams has processed and deleted are skipped");
         }
     }
 
@@ -80,11 +95,23 @@ final class Plan {
         var positions = new GroupPositions(context, planned);
         var groups = context.tasks().retry(positions::groups);
         var offsets = positions.atSource(groups.values());
-        findings.problems().addAll(Texts.errors("group ", offsets.errors()));
-        GroupPositions.describe(groups, offsets.values(), findings);
-        groups.keySet().retainAll(new HashSet<>(findings.groups()));
-        findings.problems()
-                .addAll(Texts.errors("group ", positions.onCopy(groups).errors()));
+        assessment.notChecked(Subject.GROUPS, "group ", offsets.errors());
+        GroupPositions.describe(groups, offsets.values(), assessment);
+        groups.keySet()
+                .removeIf(name -> offsets.values().getOrDefault(name, Map.of()).isEmpty());
+        var stored = positions.onCopy(groups);
+        assessment.notChecked(Subject.GROUPS, "group ", stored.errors());
+        stored.values().forEach((name, copy) -> {
+            Set<String> moved = GroupPositions.movedTopics(copy);
+            var differing =
+                    positions.differing(Objects.requireNonNull(groups.get(name)), offsets.get(name), copy).stream()
+                            .filter(each -> moved.contains(each.topic()))
+                            .toList();
+            if (!differing.isEmpty()) {
+                assessment.differs(
+                        Subject.GROUPS, name, positions.difference(name, differing, offsets.get(name), copy));
+            }
+        });
         // Only an end that is read after an offset shows that the offset is beyond it.
         Map<TopicPartition, Long> ends = new HashMap<>();
         context.sourceBounds(source.keySet())
@@ -96,17 +123,17 @@ final class Plan {
                     .map(Map.Entry::getKey)
                     .toList();
             if (!beyond.isEmpty()) {
-                findings.notes().add(GroupPositions.beyondEnd(group, beyond));
+                assessment.differs(Subject.GROUPS, group, GroupPositions.beyondEnd(group, beyond));
             }
         });
+        assessment.complete(Subject.GROUPS);
     }
 
     private void noteOmissions() {
         MirrorSettings settings = context.settings();
         Source source = context.source();
-        if (findings.topics().isEmpty()) {
-            findings.notes()
-                    .add("no topic would be copied; check --topics, and the right to DESCRIBE topics at the source");
+        if (topics.selected().isEmpty()) {
+            assessment.note("no topic would be copied; check --topics, and the right to DESCRIBE topics at the source");
         }
         noteUnselected("topics", source.topicNames().stream(), settings.topics());
         noteUnselected("groups", source.groups().stream().map(Group::name), settings.groups());
@@ -120,14 +147,12 @@ final class Plan {
                     "quotas are copied only with --quotas",
                     () -> source.quotas().size());
         }
-        findings.notes().addAll(source.omissions());
-        findings.notes()
-                .add(
-                        "aborted records, producer ids, the placement of replicas and the options of brokers are not copied");
+        source.omissions().forEach(assessment::note);
+        assessment.note(
+                "aborted records, producer ids, the placement of replicas and the options of brokers are not copied");
         if (settings.writes().compression() == CompressionType.ZSTD) {
-            findings.notes()
-                    .add(
-                            "records are compressed with zstd unless their topic names a codec; if a consumer cannot read it, such as kafkajs, use --compression gzip");
+            assessment.note(
+                    "records are compressed with zstd unless their topic names a codec; if a consumer cannot read it, such as kafkajs, use --compression gzip");
         }
     }
 
@@ -135,7 +160,7 @@ final class Plan {
         List<String> others =
                 names.filter(name -> !selection.contains(name)).sorted().toList();
         if (!others.isEmpty()) {
-            findings.notes().add("these " + subject + " are not selected: " + String.join(", ", others));
+            assessment.note("these " + subject + " are not selected: " + String.join(", ", others));
         }
     }
 
@@ -143,10 +168,10 @@ final class Plan {
         try {
             int count = atSource.getAsInt();
             if (count > 0) {
-                findings.notes().add(note + "; the source has " + count);
+                assessment.note(note + "; the source has " + count);
             }
         } catch (MirrorException e) {
-            findings.notes().add(note + "; they cannot be listed: " + e.getMessage());
+            assessment.note(note + "; they cannot be listed: " + e.getMessage());
         }
     }
 }

@@ -133,6 +133,8 @@ final class PositionFinder {
         return accepted.contains(partition.toString())
                 || accepted.contains(partition.topic().name())
                 || partition.topic().isPurgedByStreams()
+                // A first copy starts with just those records that retention deletes next.
+                || partition.isInFirstCopy()
                 || hasOnlyLeadingGap(partition);
     }
 

@@ -1,9 +1,11 @@
 package dev.balsa.mirror;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.mirror.GroupPositions.Stored;
 import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.mirror.Source.Group;
 import dev.balsa.mirror.Source.Position;
+import dev.balsa.mirror.Tally.Subject;
 import dev.balsa.proto.v1.MirrorPartition;
 import dev.balsa.proto.v1.MirrorState;
 import java.util.Collections;
@@ -23,78 +25,84 @@ import java.util.stream.Stream;
 final class Promotion {
     private static final int MAX_IMPORT_ATTEMPTS = 3;
 
+    /** How far back a topic that is already promoted is compared, unless all records are. */
+    private static final int LAST_OFFSETS = 64;
+
     private final MirrorContext context;
     private final TopicSync topics;
     private final Verification verification;
-    private final Findings findings = Findings.empty();
-    private final List<String> problems = findings.problems();
+    private final PromotedTopics promoted;
+    private final Assessment assessment;
     private Map<PartitionState, Bounds> cut = Map.of();
     private long cutAtMs;
     private Map<String, Map<TopicPartition, Position>> offsets = Map.of();
-    private long comparedRecords;
 
     Promotion(MirrorContext context) {
         this.context = context;
         this.topics = new TopicSync(context);
-        this.verification = new Verification(context, topics, findings);
+        this.assessment = new Assessment(context.settings());
+        this.verification = new Verification(context, topics, assessment);
+        this.promoted = new PromotedTopics(context);
     }
 
     /** @param overtaken the topics that another command has promoted during an earlier attempt, in its state */
     Findings run(boolean comparesAll, List<TopicState> overtaken) {
-        verification.compareTopics();
-        compareOvertaken(comparesAll, overtaken);
         List<Runnable> steps = List.of(
+                verification::compareTopics,
+                () -> comparePromoted(comparesAll, overtaken),
                 this::updateTopics,
                 this::checkSourceIsIdle,
                 this::copyRest,
                 () -> compareRecords(comparesAll),
                 this::copyGroups,
                 this::checkNothingMoved,
+                assessment::requireAllEqual,
                 this::promote);
         for (Runnable step : steps) {
-            if (problems.isEmpty() && !context.activeTopics().isEmpty()) {
+            if (!assessment.hasProblems()) {
                 step.run();
             }
         }
         verification.storeDivergences();
         context.topics().values().stream()
                 .filter(TopicState::isPromoted)
-                .forEach(topic -> findings.add(topic.mirror(), Findings.Action.ALREADY_PROMOTED, -1));
-        return findings.finish(comparedRecords);
+                .forEach(topic -> assessment.add(topic.mirror(), Findings.Action.ALREADY_PROMOTED, -1));
+        return assessment.finish();
     }
 
     private List<PartitionState> partitions() {
         return context.partitions(_ -> true);
     }
 
-    private GroupPositions positions() {
-        return new GroupPositions(context, topics.mirrored());
-    }
-
     private Map<PartitionState, Bounds> sourceBounds() {
         return context.tasks().retry(() -> context.sourceBounds(partitions()).all());
     }
 
-    /** The other steps skip promoted topics, and would drop a real difference that the earlier attempt has found. */
-    private void compareOvertaken(boolean comparesAll, List<TopicState> overtaken) {
-        Set<String> names = overtaken.stream()
-                .filter(topic -> comparesAll || topic.partitions().stream().anyMatch(each -> each.divergence() != null))
+    /** A difference that an earlier attempt has found may lie before the last records. */
+    private void comparePromoted(boolean comparesAll, List<TopicState> overtaken) {
+        promoted.compareBounds(assessment);
+        Set<String> diverged = overtaken.stream()
+                .filter(topic -> topic.hasStoredDivergence()
+                        || topic.partitions().stream().anyMatch(each -> each.divergence() != null))
                 .map(TopicState::name)
                 .collect(Collectors.toSet());
-        comparedRecords += verification.compareRecords(context.allPartitions().stream()
-                .filter(each -> names.contains(each.topic().name()) && each.promotedEndOffset() >= 0)
-                .toList());
+        Map<Boolean, List<PartitionState>> byDepth = promoted.partitions().stream()
+                .collect(Collectors.partitioningBy(
+                        each -> comparesAll || diverged.contains(each.topic().name())));
+        verification.compareRecords(byDepth.getOrDefault(true, List.of()));
+        verification.compare(byDepth.getOrDefault(false, List.of()), LAST_OFFSETS);
     }
 
     private void updateTopics() {
         var updates = topics.update(topics.mirrored(), false);
-        problems.addAll(Texts.errors("topic ", updates.errors()));
-        for (TopicSync.Update update : updates.values().values()) {
-            findings.notes().addAll(update.notes());
-            update.warnings()
-                    .forEach(
-                            warning -> problems.add(warning + "; set the option on the copy with `balsa topic alter`"));
-        }
+        assessment.notChecked(Subject.TOPICS, "topic ", updates.errors());
+        updates.values().values().forEach(update -> update.describe(assessment));
+    }
+
+    private void differ(Map<PartitionState, String> causes) {
+        Texts.byCause(causes).forEach(assessment::fail);
+        causes.keySet()
+                .forEach(each -> assessment.differs(Subject.TOPICS, each.topic().name()));
     }
 
     private void checkSourceIsIdle() {
@@ -109,55 +117,66 @@ final class Promotion {
             // The two offsets are not read at one instant, so plain writes can look like a transaction.
             checkEnds(sourceBounds());
         }
-        if (problems.isEmpty()) {
-            problems.addAll(Texts.byCause(BoundsWatcher.describeTransactions(context, open)));
+        if (!assessment.hasProblems()) {
+            differ(BoundsWatcher.describeTransactions(context, open));
         }
         offsets = context.tasks().retry(this::readIdleGroups);
     }
 
     /** Returns the positions of the groups that have any, and adds a problem for each group that is in use. */
     private Map<String, Map<TopicPartition, Position>> readIdleGroups() {
-        var groups = positions().groups();
-        var current = positions().atSource(groups.values()).all();
-        Set<String> mirrored = new HashSet<>(topics.mirrored());
+        var positions = verification.positions();
+        var groups = positions.groups();
+        var current = positions.atSource(groups.values()).all();
+        current.values().removeIf(Map::isEmpty);
+        Set<String> comparable = new HashSet<>(verification.comparable());
         context.source()
                 .assignedTopics(
                         groups.values().stream().filter(Group::hasMembers).toList())
                 .all()
                 .forEach((name, assigned) -> {
                     // Nothing is assigned during a rebalance.
-                    if (assigned.isEmpty()
-                            ? !current.getOrDefault(name, Map.of()).isEmpty()
-                            : !Collections.disjoint(assigned, mirrored)) {
-                        problems.add(
+                    if (assigned.isEmpty() ? current.containsKey(name) : !Collections.disjoint(assigned, comparable)) {
+                        assessment.differs(
+                                Subject.GROUPS,
+                                name,
                                 "group " + name
                                         + " has members at the source; stop them, and allow Kafka Streams and static members their session.timeout.ms to leave");
                     }
                 });
-        List<TopicPartition> all =
-                partitions().stream().map(PartitionState::name).toList();
+        checkNoPendingOffsets(
+                groups.values().stream()
+                        .filter(group -> !group.isShare())
+                        .map(Group::name)
+                        .toList(),
+                current);
+        return current;
+    }
+
+    /**
+     * Kafka reveals a pending first offset only to a request that names its partition. So a group is asked about all
+     * partitions if it may be in a transaction, and otherwise only about those in which it has an offset.
+     */
+    private void checkNoPendingOffsets(List<String> groups, Map<String, Map<TopicPartition, Position>> current) {
+        List<TopicPartition> all = context.allPartitions().stream()
+                .filter(each -> each.topic().lossCause() == null)
+                .map(PartitionState::name)
+                .toList();
         Map<String, List<TopicPartition>> candidates = new TreeMap<>();
-        groups.values().stream().filter(group -> !group.isShare()).forEach(group -> {
-            // Kafka reveals a pending first offset only to a request that names its partition.
-            Set<String> own = current.getOrDefault(group.name(), Map.of()).keySet().stream()
-                    .map(TopicPartition::topic)
-                    .collect(Collectors.toSet());
-            candidates.put(
-                    group.name(),
-                    own.isEmpty()
-                            ? all
-                            : all.stream()
-                                    .filter(each -> own.contains(each.topic()))
-                                    .toList());
-        });
+        groups.stream()
+                .filter(current::containsKey)
+                .forEach(name -> candidates.put(
+                        name, List.copyOf(current.getOrDefault(name, Map.of()).keySet())));
+        context.source().groupsInTransactions(groups).forEach(name -> candidates.put(name, all));
         context.source().pendingOffsets(candidates).all().forEach((name, pending) -> {
             if (!pending.isEmpty()) {
-                problems.add("group " + name + " has an offset for " + Texts.some(pending)
-                        + " pending in a transaction; let it finish or time out, or abort it at the source");
+                assessment.differs(
+                        Subject.GROUPS,
+                        name,
+                        "group " + name + " has an offset for " + Texts.some(pending)
+                                + " pending in a transaction; let it finish or time out, or abort it at the source");
             }
         });
-        current.values().removeIf(Map::isEmpty);
-        return current;
     }
 
     private void checkEnds(Map<PartitionState, Bounds> latest) {
@@ -167,7 +186,9 @@ final class Promotion {
                 .map(Map.Entry::getKey)
                 .toList();
         if (!moved.isEmpty()) {
-            problems.add("the source is still written in " + Texts.some(moved)
+            moved.forEach(
+                    each -> assessment.differs(Subject.TOPICS, each.topic().name()));
+            assessment.fail("the source is still written in " + Texts.some(moved)
                     + "; stop its producers, and deny them WRITE there");
         }
     }
@@ -210,7 +231,7 @@ final class Promotion {
             advancedAtMs = total == lastTotal ? advancedAtMs : context.nowMs();
             lastTotal = total;
             if (!canAdvance || context.nowMs() - advancedAtMs >= context.stallMs() + context.readTimeoutMs()) {
-                problems.addAll(Texts.byCause(behind));
+                differ(behind);
                 return;
             }
             progress.log(() -> "copying the rest of " + Texts.some(behind.keySet()) + ": "
@@ -226,45 +247,62 @@ final class Promotion {
 
     private void compareRecords(boolean comparesAll) {
         var audit = new TombstoneAudit(context);
-        problems.addAll(Texts.errors("cannot compare ", audit.audit(audit.due())));
+        audit.audit(audit.due())
+                .forEach((partition, error) -> assessment.notChecked(
+                        Subject.TOPICS,
+                        partition.topic().name(),
+                        "cannot compare " + partition + ": " + error.getMessage()));
         awaitCut();
-        List<PartitionState> whole =
-                context.partitions(each -> comparesAll || each.topic().hasStoredDivergence());
-        if (!whole.isEmpty() && problems.isEmpty()) {
-            comparedRecords += verification.compareRecords(whole);
+        if (!assessment.hasProblems()) {
+            verification.compareRecords(
+                    context.partitions(each -> comparesAll || each.topic().hasStoredDivergence()));
         }
     }
 
     private void copyGroups() {
-        var groups = context.tasks().retry(positions()::groups);
-        GroupPositions.describe(groups, offsets, findings);
-        findings.notes().addAll(positions().onlyOnCopy(groups.keySet()));
-        List<String> differing = differingGroups(groups);
+        var positions = verification.positions();
+        var groups = context.tasks().retry(positions::groups);
+        GroupPositions.describe(groups, offsets, assessment);
+        positions.describeOnlyOnCopy(groups.keySet(), assessment);
+        var stored = positions.onCopy(groups);
         List<String> causes = List.of();
         // An import fails if a running mirror makes one at the same time.
-        for (int attempt = 0; attempt < MAX_IMPORT_ATTEMPTS && !differing.isEmpty(); attempt++) {
-            causes = context.tasks().retry(() -> new GroupSync(context, _ -> false).sync());
-            differing = differingGroups(groups);
+        for (int attempt = 0;
+                attempt < MAX_IMPORT_ATTEMPTS
+                        && !differences(groups, stored.values()).isEmpty();
+                attempt++) {
+            causes = context.tasks()
+                    .retry(() -> new GroupSync(context, _ -> false).sync())
+                    .problems();
+            stored = positions.onCopy(groups);
         }
-        if (!differing.isEmpty()) {
-            problems.add("these groups would not keep their position: " + String.join(", ", differing));
-            problems.addAll(causes);
+        // A group of other topics is no concern of the mirror, which may have no right to it.
+        stored.errors().keySet().retainAll(offsets.keySet());
+        groups.keySet().removeAll(stored.errors().keySet());
+        assessment.notChecked(Subject.GROUPS, "cannot read on the copy the offsets of group ", stored.errors());
+        Map<String, String> differences = differences(groups, stored.values());
+        differences.forEach((name, problem) -> assessment.differs(Subject.GROUPS, name, problem));
+        if (!differences.isEmpty()) {
+            causes.forEach(assessment::fail);
         }
-        SettingsSync.Result settings = new SettingsSync(context, false).sync(topics.clusterId());
-        findings.notes().addAll(settings.notes());
-        problems.addAll(settings.problems());
+        GroupPositions.describeMoved(stored.values(), assessment);
+        assessment.addAll(
+                new SettingsSync(context, topics, SettingsSync.Mode.PROMOTE).sync(topics.clusterId(), List.of()));
     }
 
-    private List<String> differingGroups(Map<String, Group> groups) {
-        var stored = positions().onCopy(groups).values();
-        return groups.values().stream()
-                .filter(group -> !GroupPositions.differing(
-                                group,
-                                offsets.getOrDefault(group.name(), Map.of()),
-                                stored.getOrDefault(group.name(), Map.of()))
-                        .isEmpty())
-                .map(Group::name)
-                .toList();
+    private Map<String, String> differences(
+            Map<String, Group> groups, Map<String, Map<TopicPartition, Stored>> stored) {
+        var positions = verification.positions();
+        Map<String, String> differences = new TreeMap<>();
+        groups.forEach((name, group) -> {
+            var source = offsets.getOrDefault(name, Map.of());
+            var copy = stored.getOrDefault(name, Map.of());
+            List<TopicPartition> differing = positions.differing(group, source, copy);
+            if (!differing.isEmpty()) {
+                differences.put(name, positions.difference(name, differing, source, copy));
+            }
+        });
+        return differences;
     }
 
     private void checkNothingMoved() {
@@ -274,31 +312,71 @@ final class Promotion {
         var latest = context.tasks().retry(this::readIdleGroups);
         Stream.concat(latest.keySet().stream(), offsets.keySet().stream())
                 .filter(name -> !Objects.equals(latest.get(name), offsets.get(name)))
-                .forEach(name ->
-                        problems.add("group " + name + " still commits offsets at the source; stop its consumers"));
-        var described = context.tasks().retry(() -> context.source().topics(topics.mirrored()));
-        context.activeTopics().stream()
-                .filter(topic -> described.get(topic.name()).partitions()
-                        != topic.partitions().size())
-                .forEach(topic -> problems.add(
-                        "topic " + topic.name() + " has another number of partitions at the source; promote again"));
-        problems.addAll(context.tasks().retry(() -> verification.compareBounds(cut)));
+                .forEach(name -> assessment.differs(
+                        Subject.GROUPS,
+                        name,
+                        "group " + name + " still commits offsets at the source; stop its consumers"));
+        assessment.complete(Subject.GROUPS);
+        checkNoNewPartitions();
+        promoted.compareBounds(assessment);
+        context.tasks().retryRun(() -> verification.compareBounds(cut, assessment));
         Map<PartitionState, Bounds> last = new TreeMap<>();
         partitions().forEach(partition -> last.put(partition, partition.source()));
         checkEnds(last);
-        if (problems.isEmpty()) {
+        if (!assessment.hasProblems()) {
             // Compares the last records again where the source has elected a leader since.
             cut = last;
             awaitCut();
         }
+        assessment.complete(Subject.TOPICS);
+    }
+
+    private void checkNoNewPartitions() {
+        context.tasks().retry(context.source()::topicNames).stream()
+                .filter(name -> context.settings().topics().contains(name)
+                        && !topics.selected().contains(name))
+                .forEach(name -> assessment.differs(
+                        Subject.TOPICS,
+                        name,
+                        "topic " + name + " has just been created at the source; promote again once it has a mirror"));
+        List<String> names = verification.comparable();
+        var described =
+                context.tasks().retry(() -> context.source().topics(names).all());
+        for (String name : names) {
+            Source.Topic source = described.get(name);
+            TopicState topic = Objects.requireNonNull(context.topics().get(name));
+            if (source == null
+                    || (topic.isPromoted()
+                            ? source.partitions() > topic.mirror().getLink().getPromotedEndOffsetsCount()
+                            : source.partitions() != topic.partitions().size())) {
+                assessment.differs(
+                        Subject.TOPICS,
+                        name,
+                        "topic " + name + " has another number of partitions at the source; promote again");
+            }
+        }
     }
 
     private void promote() {
-        List<TopicState> promoted = context.activeTopics();
-        MirrorAdmin.promote(context.copy(), promoted, PartitionState::endOffset);
-        for (TopicState topic : promoted) {
-            findings.add(topic.mirror(), Findings.Action.PROMOTED, 0);
-            context.topics().remove(topic.name());
+        List<TopicState> mirrors = context.activeTopics();
+        if (mirrors.isEmpty()) {
+            return;
+        }
+        Map<PartitionState, Long> ends = new TreeMap<>();
+        mirrors.forEach(topic -> topic.partitions().forEach(each -> ends.put(each, each.endOffset())));
+        MirrorAdmin.promote(context.copy(), mirrors, each -> ends.getOrDefault(each, -1L));
+        var latest = context.copy().mirrors();
+        for (TopicState topic : mirrors) {
+            List<Long> named = topic.partitions().stream().map(ends::get).toList();
+            // Otherwise a forced promotion was faster, and this command starts again.
+            if (named.equals(
+                    latest.getOrDefault(topic.name(), topic.mirror()).getLink().getPromotedEndOffsetsList())) {
+                assessment.add(topic.mirror(), Findings.Action.PROMOTED, 0);
+                context.topics().remove(topic.name());
+            } else {
+                assessment.differs(
+                        Subject.TOPICS, topic.name(), "another command has promoted or deleted topic " + topic.name());
+            }
         }
     }
 }

@@ -10,9 +10,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** Tells the copy's brokers and the log how the mirror is doing. It waits for no other task. */
 final class Reporter {
@@ -30,6 +30,8 @@ final class Reporter {
     private final MirrorContext context;
     private final BatchWriter writer;
     private final Map<String, Warnings> warnings = new TreeMap<>();
+    private final Map<Tally.Subject, Tally> tallies = new EnumMap<>(Tally.Subject.class);
+    private OptionalLong offsetsCopiedAtMs = OptionalLong.empty();
     private Set<String> logged = Set.of();
     private String lastProgress = "";
     private int stepsWaiting;
@@ -40,6 +42,17 @@ final class Reporter {
         this.context = context;
         this.writer = writer;
         this.progressAtMs = context.nowMs();
+        count(new Assessment(context.settings()));
+    }
+
+    /** Replaces the tallies of the kinds of items that were assessed. */
+    void count(Assessment assessment) {
+        assessment.tallies().forEach(tally -> tallies.put(tally.subject(), tally));
+    }
+
+    /** @param atMs see {@link GroupSync#copiedAtMs} */
+    void onOffsetsCopied(OptionalLong atMs) {
+        offsetsCopiedAtMs = atMs;
     }
 
     /** Replaces the warnings of one activity. They are reported unless its next rounds succeed. */
@@ -51,12 +64,10 @@ final class Reporter {
     }
 
     private List<String> lastingWarnings() {
-        return context.activeTopics().isEmpty() && !context.topics().isEmpty()
-                ? List.of()
-                : warnings.values().stream()
-                        .filter(each -> context.nowMs() - each.sinceMs() >= 2 * context.intervalMs())
-                        .flatMap(each -> each.texts().stream())
-                        .toList();
+        return warnings.values().stream()
+                .filter(each -> context.nowMs() - each.sinceMs() >= 2 * context.intervalMs())
+                .flatMap(each -> each.texts().stream())
+                .toList();
     }
 
     void step() {
@@ -96,11 +107,12 @@ final class Reporter {
     /** Makes one attempt, and returns the number of reports. */
     int send() {
         String warning = shortened(String.join(". ", lastingWarnings()));
+        boolean hasMirrors = !context.activeTopics().isEmpty();
         List<MirrorReport> reports = context.topics().values().stream()
                 .filter(topic -> !topic.isPromoted()
                         || topic.partitions().stream()
                                 .anyMatch(each -> each.source().endOffset() >= 0))
-                .map(topic -> report(topic, topic.isActive() ? warning : ""))
+                .map(topic -> report(topic, topic.isPromoted() != hasMirrors ? warning : ""))
                 .toList();
         for (int next = 0; next < reports.size(); ) {
             var request = ReportMirrorsRequest.newBuilder();
@@ -114,7 +126,14 @@ final class Reporter {
     }
 
     private MirrorReport report(TopicState topic, String warning) {
-        var report = MirrorReport.newBuilder().setTopicId(topic.copyId()).setWarning(warning);
+        var report = MirrorReport.newBuilder()
+                .setTopicId(topic.copyId())
+                .setWarning(warning)
+                .setAfterPromotion(topic.isPromoted());
+        if (topic.isActive()) {
+            offsetsCopiedAtMs.ifPresent(atMs -> report.setOffsetsAgeMs(context.nowMs() - atMs));
+            tallies.values().forEach(tally -> report.addTallies(tally.toProto()));
+        }
         Map<MirrorState, Integer> counts = new EnumMap<>(MirrorState.class);
         for (PartitionState partition : topic.partitions()) {
             MirrorPartition each = report(partition);
@@ -129,26 +148,13 @@ final class Reporter {
             return partition.report(context.nowMs());
         }
         long sourceEndOffset = partition.source().endOffset();
-        String written = sourceWritten(partition, sourceEndOffset);
+        String written = PromotedTopics.sourceWritten(partition, sourceEndOffset);
         return MirrorPartition.newBuilder()
                 .setState(written == null ? MirrorState.MIRROR_STATE_COPYING : MirrorState.MIRROR_STATE_SOURCE_WRITTEN)
                 .setDetail(written == null ? "" : written)
                 .setEndOffset(partition.promotedEndOffset())
                 .setSourceEndOffset(sourceEndOffset)
                 .build();
-    }
-
-    /** Describes the offsets that the source has beyond a promoted partition's end, or returns null. */
-    static @Nullable String sourceWritten(PartitionState partition, long sourceEndOffset) {
-        long endOffset = partition.promotedEndOffset();
-        if (endOffset >= 0 && sourceEndOffset > endOffset) {
-            return "the source has offsets " + endOffset + " to " + (sourceEndOffset - 1)
-                    + ", which the promoted copy lacks; move their producer, and send them again";
-        }
-        // The copy has no partition to report them on, so the first one stands for them.
-        return partition.name().partition() == 0 && partition.topic().hasGrownSincePromotion()
-                ? "the source has further partitions, which the promoted copy lacks; move their producers, and send their records again"
-                : null;
     }
 
     private static String shortened(String text) {

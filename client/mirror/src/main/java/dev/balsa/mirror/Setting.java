@@ -15,8 +15,8 @@ import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.DeleteAclsRequest;
 import dev.balsa.proto.v1.OptionChange;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
+import java.net.InetAddress;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +28,15 @@ sealed interface Setting {
     /** Returns what two settings of one name may differ in. */
     Object value();
 
-    void put(CopyCluster copy, boolean validateOnly);
+    /** @param token see {@link Ownership#token} */
+    void put(CopyCluster copy, String token, boolean validateOnly);
 
-    void remove(CopyCluster copy);
+    void remove(CopyCluster copy, String token);
 
     record Acl(AclEntry entry) implements Setting {
-        private static final Pattern ADDRESS = Pattern.compile("[*]|[0-9.]+|[0-9a-fA-F.]*:[0-9a-fA-F:.]*");
+        static final String ANY_USER = "User:*";
+
+        private static final String ANY = "*";
 
         @Override
         public String name() {
@@ -42,13 +45,27 @@ sealed interface Setting {
                             word(entry.getPermission()),
                             word(entry.getOperation()),
                             entry.getPrincipal(),
-                            entry.getHost(),
+                            host(),
                             word(entry.getPatternType()),
                             word(entry.getResourceType()),
                             entry.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_CLUSTER
                                     ? ""
                                     : entry.getResourceName())
                     .strip();
+        }
+
+        /** An IPv6 address has several spellings. */
+        private String host() {
+            InetAddress address = address(entry.getHost());
+            return address == null ? entry.getHost() : address.getHostAddress();
+        }
+
+        private static @Nullable InetAddress address(String host) {
+            try {
+                return InetAddress.ofLiteral(host);
+            } catch (IllegalArgumentException _) {
+                return null;
+            }
         }
 
         private static String word(Enum<?> constant) {
@@ -68,47 +85,120 @@ sealed interface Setting {
             return isDenial() && entry.getOperation() == AclOperationType.ACL_OPERATION_TYPE_WRITE;
         }
 
+        /** Such a DENY stops forgotten producers before a promotion, and would close the copy too. */
+        boolean closesSource() {
+            return deniesWrites()
+                    && entry.getPrincipal().equals(ANY_USER)
+                    && entry.getHost().equals(ANY);
+        }
+
         /** Returns why the ACL must not or cannot be copied, or null. CreateAcls has no dry run that could tell. */
         @Nullable
         String obstacle(String mirrorPrincipal) {
-            if (deniesWrites()
-                    && entry.getPrincipal().equals("User:*")
-                    && entry.getHost().equals("*")) {
-                return "it closes the source to producers, and would close the copy too";
-            } else if (isDenial() && entry.getPrincipal().equals(mirrorPrincipal)) {
+            if (isDenial() && entry.getPrincipal().equals(mirrorPrincipal)) {
                 return "it would lock the mirror out";
-            } else if (!entry.getPrincipal().startsWith("User:")
-                    || !ADDRESS.matcher(entry.getHost()).matches()) {
-                return "Balsa supports only principals of the type User, and single IP addresses";
             }
-            String resource = entry.getResourceName();
+            return isForUser() && (entry.getHost().equals(ANY) || address(entry.getHost()) != null)
+                    ? null
+                    : "Balsa supports only principals of the type User, and single IP addresses";
+        }
+
+        private boolean isForUser() {
+            return entry.getPrincipal().startsWith("User:");
+        }
+
+        /** Returns false if no request needs this operation on such a resource. */
+        boolean canApply() {
             String operation = word(entry.getOperation());
-            boolean isWildcard =
-                    resource.equals("*") && entry.getPatternType() != AclPatternType.ACL_PATTERN_TYPE_PREFIXED;
-            boolean canApply = switch (entry.getResourceType()) {
+            return switch (entry.getResourceType()) {
                 case ACL_RESOURCE_TYPE_TOPIC ->
-                    !operation.matches("IDEMPOTENT_WRITE|CLUSTER_ACTION") && (isWildcard || !resource.contains("*"));
+                    !operation.matches("IDEMPOTENT_WRITE|CLUSTER_ACTION") && !prefix().contains(ANY);
                 case ACL_RESOURCE_TYPE_GROUP -> operation.matches("ALL|READ|DELETE|DESCRIBE|.*_CONFIGS");
                 case ACL_RESOURCE_TYPE_TRANSACTIONAL_ID -> operation.matches("ALL|WRITE|DESCRIBE");
                 default -> !operation.matches("READ|WRITE|DELETE");
             };
-            return canApply ? null : "it could never apply";
+        }
+
+        boolean isOn(AclResourceType type) {
+            return entry.getResourceType() == type;
+        }
+
+        /** Returns whether it names one resource, rather than a prefix or all. */
+        boolean isExact() {
+            return entry.getPatternType() != AclPatternType.ACL_PATTERN_TYPE_PREFIXED
+                    && !entry.getResourceName().equals(ANY);
+        }
+
+        /** Returns what the names of its resources start with. */
+        private String prefix() {
+            return isExact() || entry.getPatternType() == AclPatternType.ACL_PATTERN_TYPE_PREFIXED
+                    ? entry.getResourceName()
+                    : "";
+        }
+
+        /** Returns whether it applies to the resource of its type with this name. */
+        boolean covers(String name) {
+            return isExact() ? name.equals(prefix()) : name.startsWith(prefix());
+        }
+
+        /** Any user may be a member of another type of principal, such as a group. */
+        boolean appliesTo(String principal) {
+            return !isForUser()
+                    || entry.getPrincipal().equals(ANY_USER)
+                    || entry.getPrincipal().equals(principal);
+        }
+
+        /** Returns whether this is a DENY that may apply to a request which the other ACL allows. */
+        boolean limits(Acl grant) {
+            return isDenial()
+                    && !grant.isDenial()
+                    && grant.isOn(entry.getResourceType())
+                    && (isOn(AclResourceType.ACL_RESOURCE_TYPE_CLUSTER)
+                            || covers(grant.prefix())
+                            || grant.covers(prefix()))
+                    && (appliesTo(grant.entry.getPrincipal()) || grant.appliesTo(entry.getPrincipal()))
+                    && mayShareHost(grant)
+                    && limitsOperation(word(grant.entry.getOperation()));
+        }
+
+        /** What is no single address, such as a range, is taken to include every address. */
+        private boolean mayShareHost(Acl other) {
+            return address(entry.getHost()) == null
+                    || address(other.entry.getHost()) == null
+                    || host().equals(other.host());
+        }
+
+        private boolean limitsOperation(String allowed) {
+            String denied = word(entry.getOperation());
+            return allowed.equals("ALL")
+                    || switch (denied) {
+                        case "ALL" -> true;
+                        case "DESCRIBE" -> allowed.matches("DESCRIBE|READ|WRITE|DELETE|ALTER");
+                        case "DESCRIBE_CONFIGS" -> allowed.endsWith("_CONFIGS");
+                        default -> allowed.equals(denied);
+                    };
         }
 
         @Override
-        public void put(CopyCluster copy, boolean validateOnly) {
+        public void put(CopyCluster copy, String token, boolean validateOnly) {
             if (!validateOnly) {
                 copy.call(
                         SecurityServiceGrpc.getCreateAclsMethod(),
-                        CreateAclsRequest.newBuilder().addAcls(entry).build());
+                        CreateAclsRequest.newBuilder()
+                                .addAcls(entry)
+                                .setPromotionsToken(token)
+                                .build());
             }
         }
 
         @Override
-        public void remove(CopyCluster copy) {
+        public void remove(CopyCluster copy, String token) {
             copy.call(
                     SecurityServiceGrpc.getDeleteAclsMethod(),
-                    DeleteAclsRequest.newBuilder().addFilters(entry).build());
+                    DeleteAclsRequest.newBuilder()
+                            .addFilters(entry)
+                            .setPromotionsToken(token)
+                            .build());
         }
     }
 
@@ -129,7 +219,7 @@ sealed interface Setting {
         }
 
         @Override
-        public void put(CopyCluster copy, boolean validateOnly) {
+        public void put(CopyCluster copy, String token, boolean validateOnly) {
             copy.call(
                     SecurityServiceGrpc.getAlterClientQuotaMethod(),
                     AlterClientQuotaRequest.newBuilder()
@@ -137,16 +227,18 @@ sealed interface Setting {
                                     .setEntity(entity)
                                     .putValues(key, value))
                             .setValidateOnly(validateOnly)
+                            .setPromotionsToken(token)
                             .build());
         }
 
         @Override
-        public void remove(CopyCluster copy) {
+        public void remove(CopyCluster copy, String token) {
             copy.call(
                     SecurityServiceGrpc.getAlterClientQuotaMethod(),
                     AlterClientQuotaRequest.newBuilder()
                             .setQuota(ClientQuotaEntry.newBuilder().setEntity(entity))
                             .addRemoveKeys(key)
+                            .setPromotionsToken(token)
                             .build());
         }
     }
@@ -157,17 +249,21 @@ sealed interface Setting {
             return "option " + key + " of group " + group;
         }
 
-        @Override
-        public void put(CopyCluster copy, boolean validateOnly) {
-            alter(copy, OptionChange.newBuilder().setValue(value), validateOnly);
+        boolean isDeadLetterTopic() {
+            return key.equals("errors.deadletterqueue.topic.name");
         }
 
         @Override
-        public void remove(CopyCluster copy) {
-            alter(copy, OptionChange.newBuilder().setOperation(OptionChange.Operation.OPERATION_DELETE), false);
+        public void put(CopyCluster copy, String token, boolean validateOnly) {
+            alter(copy, token, OptionChange.newBuilder().setValue(value), validateOnly);
         }
 
-        private void alter(CopyCluster copy, OptionChange.Builder change, boolean validateOnly) {
+        @Override
+        public void remove(CopyCluster copy, String token) {
+            alter(copy, token, OptionChange.newBuilder().setOperation(OptionChange.Operation.OPERATION_DELETE), false);
+        }
+
+        private void alter(CopyCluster copy, String token, OptionChange.Builder change, boolean validateOnly) {
             copy.call(
                     ConfigServiceGrpc.getAlterConfigsMethod(),
                     AlterConfigsRequest.newBuilder()
@@ -175,6 +271,7 @@ sealed interface Setting {
                             .setName(group)
                             .addChanges(change.setName(key))
                             .setValidateOnly(validateOnly)
+                            .setPromotionsToken(token)
                             .build());
         }
     }

@@ -1,208 +1,210 @@
 package dev.balsa.mirror;
 
-import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.mirror.Reconciliation.Sides;
+import dev.balsa.mirror.Tally.Subject;
+import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.ConfigResourceType;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.DescribeConfigsRequest;
-import dev.balsa.proto.v1.GetPrincipalRequest;
-import dev.balsa.proto.v1.ListAclsRequest;
 import dev.balsa.proto.v1.ListClientQuotasRequest;
 import dev.balsa.proto.v1.OptionSource;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
- * Copies the options of groups, and on request ACLs and quotas. The copy does not record which of them came from the
- * source, so only those that this process has seen there are removed again.
+ * Reads the options of groups, and on request ACLs and quotas, from both sides. It selects those that concern the
+ * command, and has a {@link Reconciliation} copy or compare them.
  */
 final class SettingsSync {
-    /**
-     * @param changed the settings that the copy lacked or had with another value
-     * @param notes those that Balsa does not accept, or that only the copy has
-     * @param problems the failures that a right or a retry can end
-     */
-    record Result(List<String> changed, List<String> notes, List<String> problems) {}
+    /** What a command does about a difference. */
+    enum Mode {
+        PLAN,
+        VERIFY,
+        PROMOTE,
+        RUN;
 
-    private final MirrorContext context;
-    private final boolean validateOnly;
-    private final Map<String, Setting> seenAcls = new TreeMap<>();
-    private final Map<String, Setting> seenQuotas = new TreeMap<>();
-    private final Map<String, Map<String, Setting>> seenOptions = new TreeMap<>();
-
-    SettingsSync(MirrorContext context, boolean validateOnly) {
-        this.context = context;
-        this.validateOnly = validateOnly;
+        boolean changesCopy() {
+            return this == PROMOTE || this == RUN;
+        }
     }
 
-    /** @param clusterId that of the source, without which nothing is changed */
-    Result sync(String clusterId) {
-        var result = new Result(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-        if (context.settings().copiesAcls()) {
-            attempt("ACLs", result, () -> syncAcls(clusterId, result));
-        }
-        if (context.settings().copiesQuotas()) {
-            attempt("quotas", result, () -> syncQuotas(clusterId, result));
-        }
-        attempt("group options", result, () -> syncGroupOptions(clusterId, result));
+    private final MirrorContext context;
+    private final TopicSync topics;
+    private final Mode mode;
+
+    /** The copy does not record which settings came from the source, so only those seen there are removed again. */
+    private final Map<Subject, Set<String>> seen = new EnumMap<>(Subject.class);
+
+    private Set<String> groupsWithOptions = Set.of();
+
+    SettingsSync(MirrorContext context, TopicSync topics, Mode mode) {
+        this.context = context;
+        this.topics = topics;
+        this.mode = mode;
+    }
+
+    /**
+     * @param clusterId that of the source, without which nothing is changed
+     * @param planned the topics that a plan would turn into mirrors
+     */
+    Assessment sync(String clusterId, Collection<String> planned) {
+        var result = new Assessment();
+        Map<Subject, Function<Assessment, Sides>> readers = new EnumMap<>(Map.<Subject, Function<Assessment, Sides>>of(
+                Subject.ACLS, this::readAcls,
+                Subject.QUOTAS, this::readQuotas,
+                Subject.GROUP_OPTIONS, this::readGroupOptions));
+        readers.keySet().retainAll(context.settings().subjects());
+        readers.forEach((subject, reader) -> {
+            try {
+                Sides sides = context.tasks().retry(() -> reader.apply(result));
+                if (!context.tasks().retry(context.source()::clusterId).equals(clusterId)) {
+                    throw MirrorException.unavailable("the source's address leads to another cluster");
+                }
+                new Reconciliation(context, topics, mode, planned, sides, result)
+                        .run(seen.computeIfAbsent(subject, _ -> new HashSet<>()));
+                result.complete(subject);
+            } catch (MirrorException e) {
+                result.notListed(subject, subject.label() + " are not copied: " + e.getMessage());
+            }
+        });
         return result;
     }
 
-    private static void attempt(String subject, Result result, Runnable step) {
-        try {
-            step.run();
-        } catch (MirrorException e) {
-            result.problems().add(subject + " are not copied: " + e.getMessage());
-        }
-    }
-
-    private void confirm(String clusterId) {
-        if (!context.source().clusterId().equals(clusterId)) {
-            throw MirrorException.unavailable("the source's address leads to another cluster");
-        }
-    }
-
-    private void syncAcls(String clusterId, Result result) {
+    private Sides readAcls(Assessment result) {
         Source.Acls source = context.source().acls();
-        confirm(clusterId);
-        source.unsupported()
-                .forEach(acl ->
-                        result.notes().add("ACL " + acl + " is not copied: Balsa has no such resource or operation"));
-        String principal = context.copy()
-                .call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance())
-                .getPrincipal();
-        List<Setting> wanted = new ArrayList<>();
-        for (AclEntry entry : source.entries()) {
-            var acl = new Setting.Acl(entry);
-            String obstacle = acl.obstacle(principal);
-            if (obstacle != null) {
-                result.notes().add(acl.name() + " is not copied: " + obstacle);
-                continue;
-            }
-            wanted.add(acl);
-            if (acl.deniesWrites()) {
-                result.notes()
-                        .add(
-                                acl.name()
-                                        + " is copied; if it only closes the source, remove it from the copy after the promotion");
+        Set<String> groups = selectedGroups();
+        var principal = context.copy().principal();
+        List<Setting.Acl> copy =
+                context.copy().acls().stream().map(Setting.Acl::new).toList();
+        List<Setting.Acl> all = new ArrayList<>();
+        for (Setting.Acl acl : source.entries().stream().map(Setting.Acl::new).toList()) {
+            if (acl.closesSource()) {
+                result.note(
+                        acl.name()
+                                + " is not copied: it closes the source to producers; if it is meant to last, add it on the copy after the promotion");
+            } else if (!acl.canApply()) {
+                result.note(acl.name() + " is not copied: it could never apply");
+            } else {
+                all.add(acl);
             }
         }
-        List<Setting> present = new ArrayList<>();
-        var request = ListAclsRequest.newBuilder();
-        do {
-            var page = context.copy().call(SecurityServiceGrpc.getListAclsMethod(), request.build());
-            page.getAclsList().forEach(entry -> present.add(new Setting.Acl(entry)));
-            request.setPageToken(page.getNextPageToken());
-        } while (!request.getPageToken().isEmpty());
-        reconcile(wanted, present, seenAcls, result);
-        // The mirror may need on the copy a right that it loses at the source.
-        seenAcls.values()
-                .removeIf(setting -> setting instanceof Setting.Acl(var entry)
-                        && entry.getPrincipal().equals(principal));
+        List<Setting.Acl> grants = all.stream()
+                .filter(acl -> !acl.isDenial() && isSelected(acl, groups))
+                .toList();
+        // A DENY comes along with each ALLOW that it limits.
+        List<Setting.Acl> selected = all.stream()
+                .filter(acl -> isSelected(acl, groups)
+                        || (acl.isDenial() && grants.stream().anyMatch(acl::limits)))
+                .toList();
+        source.unsupported().stream()
+                .map(acl -> "ACL " + acl)
+                .filter(context.settings().settings()::contains)
+                .forEach(
+                        name -> result.differs(
+                                Subject.ACLS,
+                                name,
+                                name
+                                        + " is not copied: Balsa has no such resource or operation; leave it out with --exclude-settings"));
+        selected.stream()
+                .filter(Setting.Acl::deniesWrites)
+                .forEach(
+                        acl -> result.note(
+                                acl.name()
+                                        + " is copied like any other; if it only closes the source, leave it out with --exclude-settings"));
+        if (!principal.getAclsEnforced() && !selected.isEmpty()) {
+            result.note("the copy does not enforce ACLs; set authorization.enable=true on its brokers");
+        }
+        Set<String> atSource = source.entries().stream()
+                .map(entry -> new Setting.Acl(entry).name())
+                .collect(Collectors.toSet());
+        return new Sides(
+                Subject.ACLS,
+                selected,
+                copy,
+                setting ->
+                        setting instanceof Setting.Acl acl && !atSource.contains(acl.name()) && isSelected(acl, groups),
+                groups,
+                principal.getPrincipal());
     }
 
-    private void syncQuotas(String clusterId, Result result) {
-        List<Setting.Quota> wanted = Setting.Quota.of(context.source().quotas());
-        confirm(clusterId);
-        wanted.stream()
+    private Set<String> selectedGroups() {
+        return new GroupPositions(context, List.of()).groups().keySet();
+    }
+
+    private boolean isSelected(Setting.Acl acl, Set<String> groups) {
+        if (acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC)) {
+            return isSelected(acl, context.settings().topics(), topics.selected());
+        }
+        return !acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_GROUP)
+                || isSelected(acl, context.settings().groups(), groups);
+    }
+
+    private static boolean isSelected(Setting.Acl acl, Selection selection, Set<String> names) {
+        String name = acl.entry().getResourceName();
+        return acl.isExact()
+                ? selection.contains(name)
+                : names.stream().anyMatch(acl::covers) || (selection.included().isEmpty() && selection.contains(name));
+    }
+
+    private Sides readQuotas(Assessment result) {
+        List<Setting.Quota> source = Setting.Quota.of(context.source().quotas());
+        source.stream()
                 .filter(quota -> !quota.key().endsWith("_byte_rate"))
-                .forEach(quota -> result.notes().add(quota.name() + " has no effect on Balsa"));
-        var present = context.copy()
+                .forEach(quota -> result.note(quota.name() + " has no effect on Balsa"));
+        var copy = context.copy()
                 .call(SecurityServiceGrpc.getListClientQuotasMethod(), ListClientQuotasRequest.getDefaultInstance());
-        reconcile(wanted, Setting.Quota.of(present.getQuotasList()), seenQuotas, result);
+        return new Sides(Subject.QUOTAS, source, Setting.Quota.of(copy.getQuotasList()), _ -> true, Set.of(), "");
     }
 
-    private void syncGroupOptions(String clusterId, Result result) {
-        Set<String> groups = new GroupPositions(context, List.of()).groups().keySet();
+    private Sides readGroupOptions(Assessment result) {
+        Set<String> groups = selectedGroups();
         var options = context.source().groupOptions(groups);
-        confirm(clusterId);
-        seenOptions.keySet().retainAll(groups);
-        Map<String, String> unreadable = new TreeMap<>();
-        options.errors().forEach((group, error) -> unreadable.put(group, error.getMessage()));
-        Texts.byCause(unreadable).forEach(line -> result.notes().add("cannot read the options of group " + line));
-        options.values().forEach((group, values) -> {
-            if (!values.isEmpty() || seenOptions.containsKey(group)) {
-                attempt("the options of group " + group, result, () -> syncGroup(group, values, result));
-            }
-        });
+        Set<String> compared = new TreeSet<>(options.values().keySet());
+        compared.removeIf(group -> options.get(group).isEmpty() && !groupsWithOptions.contains(group));
+        var copy = context.tasks().forEach(compared, this::optionsOnCopy);
+        options.errors().putAll(copy.errors());
+        options.errors()
+                .keySet()
+                .removeIf(group -> !context.settings().settings().contains("option list of group " + group));
+        if (options.errors().values().stream().anyMatch(error -> error.kind() == MirrorException.Kind.UNAVAILABLE)) {
+            options.all();
+        }
+        result.notChecked(Subject.GROUP_OPTIONS, "cannot read the option list of group ", options.errors());
+        List<Setting.GroupOption> source = copy.values().keySet().stream()
+                .flatMap(group -> options.get(group).entrySet().stream()
+                        .map(each -> new Setting.GroupOption(group, each.getKey(), each.getValue())))
+                .toList();
+        List<Setting.GroupOption> present =
+                copy.values().values().stream().flatMap(List::stream).toList();
+        source.stream()
+                .filter(Setting.GroupOption::isDeadLetterTopic)
+                .forEach(
+                        option -> result.note(
+                                "group " + option.group() + " has a dead-letter topic; if the copy enforces"
+                                        + " ACLs, its dead letters wait until a principal with the rights sets the copied options again"));
+        compared.removeIf(group -> copy.values().getOrDefault(group, List.of()).isEmpty()
+                && options.get(group).isEmpty());
+        groupsWithOptions = compared;
+        return new Sides(Subject.GROUP_OPTIONS, source, present, _ -> true, groups, "");
     }
 
-    private void syncGroup(String group, Map<String, String> values, Result result) {
+    private List<Setting.GroupOption> optionsOnCopy(String group) {
         var request = DescribeConfigsRequest.newBuilder()
                 .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP)
                 .setName(group)
                 .build();
-        var present =
-                context.copy().call(ConfigServiceGrpc.getDescribeConfigsMethod(), request).getOptionsList().stream()
-                        .filter(option -> option.getSource() == OptionSource.OPTION_SOURCE_GROUP)
-                        .map(option -> new Setting.GroupOption(group, option.getName(), option.getValue()))
-                        .toList();
-        var wanted = values.entrySet().stream()
-                .map(each -> new Setting.GroupOption(group, each.getKey(), each.getValue()))
+        return context.copy().call(ConfigServiceGrpc.getDescribeConfigsMethod(), request).getOptionsList().stream()
+                .filter(option -> option.getSource() == OptionSource.OPTION_SOURCE_GROUP)
+                .map(option -> new Setting.GroupOption(group, option.getName(), option.getValue()))
                 .toList();
-        reconcile(wanted, present, seenOptions.computeIfAbsent(group, _ -> new TreeMap<>()), result);
-    }
-
-    private void reconcile(
-            List<? extends Setting> source, List<? extends Setting> copy, Map<String, Setting> seen, Result result) {
-        Map<String, Setting> extra = new TreeMap<>();
-        copy.forEach(setting -> extra.put(setting.name(), setting));
-        Map<String, Setting> wanted = new TreeMap<>();
-        List<Setting> missing = new ArrayList<>();
-        for (Setting setting : source) {
-            Setting present = extra.remove(setting.name());
-            if (wanted.put(setting.name(), setting) == null
-                    && (present == null || !present.value().equals(setting.value()))) {
-                missing.add(setting);
-            }
-        }
-        List<Setting> removed = extra.values().stream()
-                .filter(setting -> seen.containsKey(setting.name()))
-                .toList();
-        extra.keySet().stream()
-                .filter(name -> !seen.containsKey(name))
-                .forEach(name -> result.notes().add(name + " exists only on the copy, and stays"));
-        seen.putAll(wanted);
-        // In this order, the copy never allows what the source allowed neither before nor after its changes.
-        put(missing.stream().filter(SettingsSync::isDenial), result);
-        removed.stream()
-                .sorted(Comparator.comparing(SettingsSync::isDenial))
-                .forEach(setting -> setting.remove(context.copy()));
-        put(missing.stream().filter(setting -> !isDenial(setting)), result);
-        seen.keySet().retainAll(wanted.keySet());
-    }
-
-    private static boolean isDenial(Setting setting) {
-        return setting instanceof Setting.Acl acl && acl.isDenial();
-    }
-
-    private void put(Stream<Setting> settings, Result result) {
-        Map<String, Setting> byName = new TreeMap<>();
-        settings.forEach(setting -> byName.put(setting.name(), setting));
-        var results = context.tasks().forEach(byName.keySet(), name -> {
-            Objects.requireNonNull(byName.get(name)).put(context.copy(), validateOnly);
-            return true;
-        });
-        result.changed().addAll(results.values().keySet());
-        results.errors().forEach((name, error) -> {
-            switch (error.reason()) {
-                case REASON_INVALID_CONFIG, REASON_UNKNOWN_TOPIC, REASON_MIRROR_READ_ONLY ->
-                    result.notes().add(name + " is not copied: " + error.getMessage());
-                // Also the reason of an exhausted limit, after which no ALLOW may follow a missing DENY.
-                case REASON_INVALID_REQUEST -> {
-                    if (isDenial(Objects.requireNonNull(byName.get(name)))) {
-                        throw error;
-                    }
-                    result.notes().add(name + " is not copied: " + error.getMessage());
-                }
-                default -> throw error;
-            }
-        });
     }
 }

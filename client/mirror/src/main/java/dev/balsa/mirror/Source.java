@@ -96,6 +96,11 @@ public interface Source {
     /** Returns, of these partitions of each consumer group, those with an offset pending in a transaction. */
     Lookup<String, List<TopicPartition>> pendingOffsets(Map<String, List<TopicPartition>> partitions);
 
+    /** Returns those of the consumer groups that may have an offset pending in a transaction. All is a valid result. */
+    default Collection<String> groupsInTransactions(Collection<String> groups) {
+        return groups;
+    }
+
     /** Returns the topics that are assigned to each group's members. */
     Lookup<String, Set<String>> assignedTopics(Collection<Group> groups);
 
@@ -106,6 +111,11 @@ public interface Source {
 
     List<ClientQuotaEntry> quotas();
 
-    /** Describes what no client can copy, such as passwords, and what this client's rights may hide. */
+    /** Returns the kinds of items, topics or groups, of which this client's rights may hide some from a listing. */
+    default Set<Tally.Subject> hiddenSubjects() {
+        return Set.of();
+    }
+
+    /** Describes what no client can copy, such as passwords. */
     List<String> omissions();
 }

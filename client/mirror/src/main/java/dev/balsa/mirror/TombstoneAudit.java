@@ -42,7 +42,7 @@ final class TombstoneAudit {
     /** Returns the errors of the partitions that could not be compared. */
     Map<PartitionState, MirrorException> audit(List<PartitionState> partitions) {
         partitions.forEach(partition -> partition.horizon().onAuditStarted());
-        var results = new LogComparison(context).compareAll(partitions);
+        var results = new LogComparison(context).compareAll(partitions, Long.MAX_VALUE);
         results.values().forEach((partition, result) -> {
             if (result.difference() != null) {
                 partition.stopAsDiverged(result.difference());

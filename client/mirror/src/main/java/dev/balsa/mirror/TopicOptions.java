@@ -28,6 +28,11 @@ final class TopicOptions {
             "segment.bytes",
             "segment.ms");
 
+    /** Kafka's only limit on timestamps before 3.6. Until 4.0, it applies in place of a newer one that is unlimited. */
+    private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
+
+    private static final String UNLIMITED = Long.toString(Long.MAX_VALUE);
+
     /** @param rejected by name, why the copy does not accept an option */
     record Choice(Map<String, String> accepted, Map<String, String> rejected) {}
 
@@ -46,6 +51,13 @@ final class TopicOptions {
                 wanted.put(name, option.value().replace(" ", ""));
             }
         });
+        if (source.containsKey(TIMESTAMP_DIFFERENCE)) {
+            String difference = source.get(TIMESTAMP_DIFFERENCE).value();
+            wanted.remove(TIMESTAMP_DIFFERENCE);
+            for (String name : List.of("message.timestamp.after.max.ms", "message.timestamp.before.max.ms")) {
+                wanted.merge(name, difference, (own, older) -> own.equals(UNLIMITED) ? older : own);
+            }
+        }
         return wanted;
     }
 

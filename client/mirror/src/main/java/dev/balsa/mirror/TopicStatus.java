@@ -14,6 +14,8 @@ import java.util.TreeMap;
  *
  * @param lagOffsets the offsets that the copy lacked, in all partitions; -1 if unknown
  * @param reportAgeMs -1 if the responding broker has no report
+ * @param offsetsAgeMs the time since the group offsets that the copy has were read at the source; -1 if unknown
+ * @param tallies what the topic's mirror process has selected, in all its topics; empty after the promotion
  * @param details causes, remedies and warnings
  * @param promotedEndOffsets by partition; empty before the promotion
  */
@@ -23,6 +25,8 @@ public record TopicStatus(
         State state,
         long lagOffsets,
         long reportAgeMs,
+        long offsetsAgeMs,
+        List<Tally> tallies,
         List<String> details,
         List<Long> promotedEndOffsets) {
     /** The age of a report at which brokers consider the mirror gone. */
@@ -37,12 +41,21 @@ public record TopicStatus(
         DIVERGED,
         NOT_RUNNING,
         PROMOTED,
-        SOURCE_WRITTEN
+        SOURCE_WRITTEN,
+        /** A pattern of the selection matches no mirror. */
+        NOT_MIRRORED
     }
 
     /** Returns whether the topic is being copied in full, or is promoted and lacks nothing that is known. */
     public boolean isHealthy() {
-        return (state == State.COPYING || state == State.PROMOTED) && details.isEmpty();
+        return (state == State.COPYING || state == State.PROMOTED)
+                && details.isEmpty()
+                && tallies.stream().allMatch(Tally::areAllEqual);
+    }
+
+    static TopicStatus notMirrored(String pattern) {
+        List<String> details = List.of("no mirror matches --topics " + pattern + "; see `balsa mirror plan`");
+        return new TopicStatus(pattern, 0, State.NOT_MIRRORED, -1, -1, -1, List.of(), details, List.of());
     }
 
     static TopicStatus of(MirrorTopic mirror) {
@@ -55,6 +68,9 @@ public record TopicStatus(
                         new TopicPartition(mirror.getTopic(), i), reports.get(i).getDetail());
             }
         }
+        boolean isPromoted = mirror.getLink().getPromotedAtMs() != 0;
+        // What a mirror has reported before the promotion no longer applies.
+        boolean isCurrent = !isPromoted || (mirror.getReport().getAfterPromotion() && isRunning(mirror));
         List<String> details = new ArrayList<>(Texts.byCause(causes));
         if (!mirror.getLink().getDivergence().isEmpty()) {
             details.add(mirror.getLink().getDivergence() + "; " + TopicState.copyAgain(mirror.getTopic())
@@ -72,7 +88,16 @@ public record TopicStatus(
                 state,
                 reports.size() < mirror.getPartitions() ? -1 : lag(reports),
                 mirror.hasReport() ? mirror.getReportAgeMs() : -1,
-                state == State.PROMOTED ? List.of() : details,
+                mirror.getReport().hasOffsetsAgeMs() && !isPromoted
+                        ? mirror.getReport().getOffsetsAgeMs() + mirror.getReportAgeMs()
+                        : -1,
+                isPromoted
+                        ? List.of()
+                        : mirror.getReport().getTalliesList().stream()
+                                .filter(Tally::isKnown)
+                                .map(Tally::of)
+                                .toList(),
+                isCurrent ? details : List.of(),
                 List.copyOf(mirror.getLink().getPromotedEndOffsetsList()));
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.mirror;
 
+import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Source.Option;
 import dev.balsa.mirror.Source.Topic;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
@@ -9,6 +10,7 @@ import dev.balsa.proto.v1.PutMirrorRequest;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.TopicMetadata;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +34,15 @@ final class TopicSync {
      * @param notes the options that differ from the source's
      * @param warnings those of the notes that need an operator
      */
-    record Update(TopicState topic, boolean isChanged, List<String> notes, List<String> warnings) {}
+    record Update(TopicState topic, boolean isChanged, List<String> notes, List<String> warnings) {
+        void describe(Assessment assessment) {
+            notes.stream().filter(note -> !warnings.contains(note)).forEach(assessment::note);
+            warnings.forEach(warning -> assessment.differs(
+                    Tally.Subject.TOPICS,
+                    topic.name(),
+                    warning + "; set the option on the copy with `balsa topic alter`"));
+        }
+    }
 
     private record Chosen(Map<String, String> wanted, TopicOptions.Choice choice, Map<String, String> result) {}
 
@@ -45,6 +56,7 @@ final class TopicSync {
     private Lookup<String, Map<String, Option>> options = new Lookup<>();
     private final Set<String> rejected = new HashSet<>();
     private Set<String> onCopy = Set.of();
+    private Collection<String> sourceNames = List.of();
     private String clusterId = "";
 
     TopicSync(MirrorContext context) {
@@ -61,9 +73,8 @@ final class TopicSync {
         onCopy = copy.getTopicsList().stream().map(TopicMetadata::getName).collect(Collectors.toSet());
         readMirrors();
         Set<String> names = new TreeSet<>(context.topics().keySet());
-        context.source().topicNames().stream()
-                .filter(context.settings().topics()::contains)
-                .forEach(names::add);
+        sourceNames = context.source().topicNames();
+        sourceNames.stream().filter(context.settings().topics()::contains).forEach(names::add);
         // The ids are read last, so they also cover the options.
         var latestOptions = context.source().topicOptions(names);
         var latest = context.source().topics(names);
@@ -142,6 +153,34 @@ final class TopicSync {
                 .toList();
     }
 
+    /** Returns all topics of the source, whether selected or not. */
+    Collection<String> sourceNames() {
+        return sourceNames;
+    }
+
+    /** Returns the selected topics of the source, and the mirrors that have lost theirs. */
+    Set<String> selected() {
+        Set<String> names = new TreeSet<>(described.values().keySet());
+        names.addAll(described.errors().keySet());
+        context.topics().values().stream()
+                .filter(topic -> !topic.isPromoted())
+                .forEach(topic -> names.add(topic.name()));
+        return names;
+    }
+
+    /** Returns the topics of the source that were promoted and then deleted on the copy. */
+    List<String> abandoned() {
+        return promoted.stream()
+                .filter(name -> !context.topics().containsKey(name))
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the topics that cannot get a mirror. The copy may have them, and hide them from the mirror. */
+    List<String> withheld() {
+        return Stream.concat(promoted.stream(), rejected.stream()).toList();
+    }
+
     /** Returns the selected topics of the source that have no mirror. */
     List<String> unmirrored() {
         return Stream.concat(described.values().keySet().stream(), described.errors().keySet().stream())
@@ -194,6 +233,7 @@ final class TopicSync {
                 .setPartitions(source.partitions())
                 .setReplicationFactor(context.settings().writes().replicationFactor())
                 .setSyncedAtMs(known == null ? context.tasks().wallMs() : syncedAtToStore(known))
+                .addAllFirstCopyEndOffsets(known == null && !validateOnly ? stableOffsets(name, source) : List.of())
                 .build();
         Map<String, String> copied = before.getLink().getCopiedConfigsMap();
         Chosen last = chosen.get(name);
@@ -219,6 +259,17 @@ final class TopicSync {
         boolean isChanged = after.getPartitions() != before.getPartitions()
                 || !after.getConfigsMap().equals(before.getConfigsMap());
         return describe(topic, isChanged, wanted, choice);
+    }
+
+    /** Returns 0 for a partition that is unavailable, so that the source's retention may stop it. */
+    private List<Long> stableOffsets(String name, Topic source) {
+        List<TopicPartition> partitions = IntStream.range(0, source.partitions())
+                .mapToObj(number -> new TopicPartition(name, number))
+                .toList();
+        var bounds = context.source().bounds(partitions).values();
+        return partitions.stream()
+                .map(each -> bounds.containsKey(each) ? bounds.get(each).stableOffset() : 0)
+                .toList();
     }
 
     /** Returns 0 while the stored time is recent enough, since each store is an entry of the metadata log. */

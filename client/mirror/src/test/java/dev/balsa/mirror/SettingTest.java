@@ -1,5 +1,6 @@
 package dev.balsa.mirror;
 
+import dev.balsa.proto.v1.AclPatternType;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.proto.v1.AclEntry;
@@ -32,6 +33,39 @@ class SettingTest {
                 .setResourceName("*")
                 .build());
 
-        assertEquals(isCopied, acl.obstacle("User:mirror") == null);
+        assertEquals(isCopied, !acl.closesSource() && acl.obstacle("User:mirror") == null);
+    }
+
+    /** Each ACL is an operation, a principal, a host and a topic, which is a prefix if it ends in a dash. */
+    @ParameterizedTest
+    @CsvSource({
+        "READ User:bob 10.0.0.0/8 a, READ User:bob * a, true",
+        "READ User:bob 10.0.0.0/8 a, ALL User:* 10.0.0.1 *, true",
+        "ALL Group:interns * a-, WRITE User:bob * a-b, true",
+        "READ User:bob * a-b, READ User:bob * a-, true",
+        "DESCRIBE User:* ::1 *, READ User:bob 0:0:0:0:0:0:0:1 a, true",
+        "DESCRIBE_CONFIGS User:bob * a, ALTER_CONFIGS User:bob * a, true",
+        "READ User:bob * a, READ User:bob * ab, false",
+        "READ User:bob * ab, READ User:bob * a, false",
+        "READ User:bob * a-, READ User:bob * b-, false",
+        "READ User:bob * a, READ User:eve * a, false",
+        "READ User:bob 10.0.0.1 a, READ User:bob 10.0.0.2 a, false",
+        "WRITE User:bob * a, READ User:bob * a, false"
+    })
+    void aDenialLimitsTheGrantsThatItMayOverlap(String denied, String allowed, boolean limits) {
+        assertEquals(limits, acl("DENY", denied).limits(acl("ALLOW", allowed)));
+    }
+
+    private static Setting.Acl acl(String permission, String text) {
+        String[] fields = text.split(" ", -1);
+        return new Setting.Acl(AclEntry.newBuilder()
+                .setPermission(AclPermissionType.valueOf("ACL_PERMISSION_TYPE_" + permission))
+                .setOperation(AclOperationType.valueOf("ACL_OPERATION_TYPE_" + fields[0]))
+                .setPrincipal(fields[1])
+                .setHost(fields[2])
+                .setResourceType(AclResourceType.ACL_RESOURCE_TYPE_TOPIC)
+                .setResourceName(fields[3])
+                .setPatternType(fields[3].endsWith("-") ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                .build());
     }
 }

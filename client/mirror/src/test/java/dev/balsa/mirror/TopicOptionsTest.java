@@ -36,4 +36,20 @@ class TopicOptionsTest {
 
         assertEquals(new TopicOptions.Choice(Map.of("a", "1", "b", "old", "c", "1"), Map.of("b", "invalid")), choice);
     }
+
+    /** Kafka 2.8 describes only the difference. Kafka 3.9 enforces it wherever the newer option is unlimited. */
+    @Test
+    void olderLimitOnTimestampsAppliesInBothDirections() {
+        String unlimited = Long.toString(Long.MAX_VALUE);
+        String after = "message.timestamp.after.max.ms";
+        String before = "message.timestamp.before.max.ms";
+        String difference = "message.timestamp.difference.max.ms";
+
+        assertEquals(
+                Map.of(after, unlimited, before, unlimited),
+                TopicOptions.wanted(Map.of(difference, new Option(unlimited, true))));
+        assertEquals(
+                Map.of(after, "9", before, "5"),
+                TopicOptions.wanted(Map.of(difference, new Option("5", false), after, new Option("9", false), before, new Option(unlimited, true))));
+    }
 }

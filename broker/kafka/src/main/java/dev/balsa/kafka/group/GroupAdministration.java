@@ -36,6 +36,10 @@ final class GroupAdministration {
 
     /** Lists the groups that this broker coordinates; clients ask every broker. */
     static CompletableFuture<ListGroupsResponseData> list(KafkaRequest request, ListGroupsRequestData body) {
+        // No broker would list the groups of such a coordinator, and the client would take them for deleted.
+        if (!request.api().groups().coordinatorIds().allMatch(request.cluster()::isListed)) {
+            return loading();
+        }
         var response = new ListGroupsResponseData();
         CompletableFuture<SortedMap<String, Integer>> shares = matches(body.typesFilter(), SHARE)
                 ? request.api().shareGroups().list(request)

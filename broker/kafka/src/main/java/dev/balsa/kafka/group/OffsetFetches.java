@@ -138,6 +138,10 @@ final class OffsetFetches {
     private static OffsetFetchResponseGroup all(OffsetFetchRequestGroup group, List<OffsetApi.Fetched> offsets) {
         Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
         for (OffsetApi.Fetched fetched : offsets) {
+            CommittedOffset committed = fetched.offset().committed();
+            if (committed != null && committed.isPlaceholder()) {
+                continue;
+            }
             Uuid id = TopicIds.toKafka(Objects.requireNonNull(fetched.offset().topicId()));
             topics.computeIfAbsent(
                             fetched.offset().partition().topic(),

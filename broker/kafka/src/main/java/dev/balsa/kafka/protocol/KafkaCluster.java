@@ -26,6 +26,11 @@ public record KafkaCluster(MetadataApi metadata, String listener) {
                 brokerId, endpoint.host(), endpoint.port(), broker.rack().isEmpty() ? null : broker.rack()));
     }
 
+    /** Returns whether metadata responses list the broker, so that an admin client asks it for its groups. */
+    public boolean isListed(int brokerId) {
+        return node(brokerId).isPresent() && (metadata.isCutOff() || metadata.isServing(brokerId));
+    }
+
     /** Returns a broker's host:port for the client's listener; empty if it lacks that listener. */
     public String endpoint(BrokerRegistration broker) {
         return broker.endpoint(ListenerProtocol.KAFKA, listener);

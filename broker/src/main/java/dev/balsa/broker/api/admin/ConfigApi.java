@@ -19,6 +19,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PromotionFence;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
@@ -147,6 +148,7 @@ public final class ConfigApi {
         }
         var command = new ControllerCommand.Conditional(
                 image -> {
+                    PromotionFence.check(image, request.getPromotionsToken());
                     if (scope.equals(ConfigScope.CLUSTER)
                             && changesBackups(image.configs(scope), changes, request.getReplace())) {
                         access.require(AclOperation.ALTER, Resource.CLUSTER);
@@ -157,7 +159,9 @@ public final class ConfigApi {
                         changes,
                         request.getReplace(),
                         request.getValidateOnly(),
-                        new DeadLetterOwner(context.principal().name(), context.clientHost())));
+                        request.getPromotionsToken().isEmpty()
+                                ? new DeadLetterOwner(context.principal().name(), context.clientHost())
+                                : DeadLetterOwner.UNKNOWN));
         return controller
                 .submit(context, command, context.timeoutNanos())
                 .thenCompose(_ -> propagation.await(context.timeoutNanos()));

@@ -109,6 +109,11 @@ public final class MetadataApi {
         });
     }
 
+    /** Returns whether the broker is alive, and its leaderships have not failed over. */
+    public boolean isServing(int brokerId) {
+        return isAlive.test(brokerId) && !leaders.hasFailedOver(brokerId);
+    }
+
     /** @param topicNames the topics to include, skipping unknown ones; empty for all except internal topics */
     public View describe(RequestContext context, List<String> topicNames) throws FailureException {
         Access access = accessControl.of(context);

@@ -9,6 +9,7 @@ import dev.balsa.broker.controller.SecurityRequest;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PromotionFence;
 import dev.balsa.broker.security.CertificateNames;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
@@ -89,6 +90,7 @@ public final class SecurityApi {
         return GetPrincipalResponse.newBuilder()
                 .setPrincipal(context.principal().name())
                 .setRestricted(accessControl.of(context).isRestricted())
+                .setAclsEnforced(accessControl.settings().isEnabled())
                 .build();
     }
 
@@ -171,7 +173,8 @@ public final class SecurityApi {
     }
 
     public CompletableFuture<CreateAclsResponse> createAcls(RequestContext context, CreateAclsRequest request) {
-        return Futures.attempt(() -> createAcls(context, AclMessages.acls(request.getAclsList())))
+        return Futures.attempt(() ->
+                        createAcls(context, AclMessages.acls(request.getAclsList()), request.getPromotionsToken()))
                 .thenApply(created -> CreateAclsResponse.newBuilder()
                         .addAllCreated(AclMessages.messages(created))
                         .build());
@@ -179,20 +182,31 @@ public final class SecurityApi {
 
     /** Adds 1 to 1,000 ACLs atomically, and returns those that did not exist. */
     public CompletableFuture<List<Acl>> createAcls(RequestContext context, List<Acl> acls) {
-        return change(context, "CreateAcl", AclOperation.ALTER, new SecurityRequest.CreateAcls(acls))
+        return createAcls(context, acls, "");
+    }
+
+    private CompletableFuture<List<Acl>> createAcls(RequestContext context, List<Acl> acls, String promotionsToken) {
+        return change(context, "CreateAcl", AclOperation.ALTER, new SecurityRequest.CreateAcls(acls), promotionsToken)
                 .thenApply(SecurityApi::acls);
     }
 
     /** Removes the ACLs that match any filter atomically, and returns them. Fails if there are more than 1,000. */
     public CompletableFuture<DeleteAclsResponse> deleteAcls(RequestContext context, DeleteAclsRequest request) {
-        return Futures.attempt(() -> deleteAcls(context, AclMessages.filters(request.getFiltersList())))
+        return Futures.attempt(() -> deleteAcls(
+                        context, AclMessages.filters(request.getFiltersList()), request.getPromotionsToken()))
                 .thenApply(deleted -> DeleteAclsResponse.newBuilder()
                         .addAllDeleted(AclMessages.messages(deleted))
                         .build());
     }
 
-    private CompletableFuture<List<Acl>> deleteAcls(RequestContext context, List<AclFilter> filters) {
-        return change(context, "DeleteAcl", AclOperation.ALTER, new SecurityRequest.DeleteAcls(filters))
+    private CompletableFuture<List<Acl>> deleteAcls(
+            RequestContext context, List<AclFilter> filters, String promotionsToken) {
+        return change(
+                        context,
+                        "DeleteAcl",
+                        AclOperation.ALTER,
+                        new SecurityRequest.DeleteAcls(filters),
+                        promotionsToken)
                 .thenApply(SecurityApi::acls);
     }
 
@@ -210,7 +224,7 @@ public final class SecurityApi {
                                     .toList();
                             return exact.isEmpty()
                                     ? CompletableFuture.completedFuture(List.of())
-                                    : deleteAcls(context, exact);
+                                    : deleteAcls(context, exact, "");
                         },
                         executor);
     }
@@ -253,7 +267,12 @@ public final class SecurityApi {
 
     public CompletableFuture<AlterClientQuotaResponse> alterClientQuota(
             RequestContext context, AlterClientQuotaRequest request) {
-        return alterQuota(context, QuotaMessages.change(request))
+        return change(
+                        context,
+                        "SetQuota",
+                        AclOperation.ALTER_CONFIGS,
+                        QuotaMessages.change(request),
+                        request.getPromotionsToken())
                 .thenApply(_ -> AlterClientQuotaResponse.getDefaultInstance());
     }
 
@@ -284,12 +303,24 @@ public final class SecurityApi {
 
     private CompletableFuture<List<SecurityEntry>> change(
             RequestContext context, String action, AclOperation operation, SecurityRequest request) {
+        return change(context, action, operation, request, "");
+    }
+
+    private CompletableFuture<List<SecurityEntry>> change(
+            RequestContext context,
+            String action,
+            AclOperation operation,
+            SecurityRequest request,
+            String promotionsToken) {
         return accessControl.serve(context, access -> {
             access.requireAndAudit(action, operation, Resource.CLUSTER);
             checkPrincipals(request, access.security());
             // A principal must not restore its own rights with a command that is queued behind their removal.
             var command = new ControllerCommand.Conditional(
-                    image -> access.asOf(image.security()).require(operation, Resource.CLUSTER),
+                    image -> {
+                        access.asOf(image.security()).require(operation, Resource.CLUSTER);
+                        PromotionFence.check(image, promotionsToken);
+                    },
                     new ControllerCommand.ChangeSecurity(request));
             return controller
                     .submit(context, command, context.timeoutNanos())

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import java.util.stream.IntStream;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
@@ -281,6 +282,11 @@ public final class GroupApi {
         return accessControl.serve(
                 context,
                 access -> list(access, request.toBuilder().setPageSize(pageSize).build()));
+    }
+
+    /** Returns the broker that is believed to lead each partition of the groups; -1 for one without a leader. */
+    public IntStream coordinatorIds() {
+        return IntStream.range(0, router.partitions()).map(partition -> router.leader(partition).leaderId());
     }
 
     private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) throws FailureException {

@@ -25,6 +25,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -107,6 +108,10 @@ public record RestoreAgent(
                 new TreeMap<>(Map.of(
                         new PartitionKey(UUID.fromString(row.getTopicId()), row.getPartition()),
                         new CommittedOffset(row.getOffset(), row.getLeaderEpoch(), row.getMetadata(), 0, 0, 0)
-                                .committedBy(row.getCommitterId(), row.getCommitSequence()))));
+                                .committedBy(row.getCommitterId(), row.getCommitSequence())
+                                .withImportedOffset(
+                                        row.hasImportedOffset()
+                                                ? OptionalLong.of(row.getImportedOffset())
+                                                : OptionalLong.empty()))));
     }
 }

@@ -16,6 +16,8 @@ import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.security.access.ResourceType;
+import java.util.Optional;
 
 /** Lets brokers copy only what the {@link DeadLetterOwner} could copy itself. Thread-safe. */
 record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, MemoryAccount memory) {
@@ -47,18 +49,34 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     RequestContext check(MetadataImage image, String group, String source, String target, Rule rule)
             throws FailureException {
         DeadLetterOwner owner =
-                DeadLetterOwner.of(image, group).orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
+                authorOf(image, group, OPTION).orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
         RequestContext context = contextOf(owner);
         Access access = accessControl.of(context);
         require(access, AclOperation.READ, source, rule);
         require(access, AclOperation.WRITE, target, rule);
         for (String option : QueueKeys.FAILURE_OPTIONS) {
-            DeadLetterOwner author = DeadLetterOwner.of(image, group, option).orElse(owner);
+            DeadLetterOwner author = authorOf(image, group, option).orElse(owner);
             if (!author.equals(owner)) {
                 requireNoLeak(author, option, source, target, rule);
             }
         }
         return context;
+    }
+
+    /** A mirror's own rights would let any user of the source who may set the option read the group's topics. */
+    private Optional<DeadLetterOwner> authorOf(MetadataImage image, String group, String option)
+            throws FailureException {
+        Optional<DeadLetterOwner> author = DeadLetterOwner.of(image, group, option);
+        if (!author.equals(Optional.of(DeadLetterOwner.UNKNOWN))) {
+            return author;
+        } else if (!accessControl.settings().isEnabled()) {
+            return Optional.empty();
+        }
+        throw new FailureException(
+                ResourceType.TOPIC.denial(),
+                "a mirror has copied the group's " + option
+                        + ", so no principal's rights apply to it; check its value, and"
+                        + " set it again with `balsa config alter --group` as a principal that may READ the queue's topic");
     }
 
     private RequestContext contextOf(DeadLetterOwner client) {

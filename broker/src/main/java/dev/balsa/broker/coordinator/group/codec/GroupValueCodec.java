@@ -16,6 +16,7 @@ import dev.balsa.proto.internal.v1.StoredTopic;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -188,8 +189,9 @@ final class GroupValueCodec {
     }
 
     static StoredOffset write(PartitionKey partition, CommittedOffset offset) {
-        return StoredOffset.newBuilder()
-                .setTopicId(Ids.toMessage(partition.topicId()))
+        StoredOffset.Builder message = StoredOffset.newBuilder();
+        offset.importedOffset().ifPresent(message::setImportedOffset);
+        return message.setTopicId(Ids.toMessage(partition.topicId()))
                 .setPartition(partition.partition())
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
@@ -215,6 +217,7 @@ final class GroupValueCodec {
                 message.getWriterEpoch(),
                 message.getCommitterId(),
                 message.getSequence(),
-                message.getRecoveryTerm());
+                message.getRecoveryTerm(),
+                message.hasImportedOffset() ? OptionalLong.of(message.getImportedOffset()) : OptionalLong.empty());
     }
 }

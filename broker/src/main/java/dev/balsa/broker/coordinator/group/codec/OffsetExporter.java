@@ -35,8 +35,9 @@ public final class OffsetExporter implements CoordinatorCapture.RowExporter {
         StoredOffset stored = StoredOffset.parseFrom(row.value());
         PartitionKey partition = GroupValueCodec.partition(stored);
         CommittedOffset offset = GroupValueCodec.read(stored).limitedBy(truncations.apply(partition));
-        rows.addOffsets(GroupOffsetRow.newBuilder()
-                .setGroup(GroupReader.name(prefix, row))
+        GroupOffsetRow.Builder exported = GroupOffsetRow.newBuilder();
+        offset.importedOffset().ifPresent(exported::setImportedOffset);
+        rows.addOffsets(exported.setGroup(GroupReader.name(prefix, row))
                 .setTopicId(partition.topicId().toString())
                 .setPartition(partition.partition())
                 .setOffset(offset.offset())

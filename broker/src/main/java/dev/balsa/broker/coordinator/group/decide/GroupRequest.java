@@ -254,6 +254,8 @@ public sealed interface GroupRequest {
                 STORE,
                 /** Also stores a negative offset, as Kafka does. */
                 STORE_ANY,
+                /** Stores the offset as a mirror's; not within a transaction. */
+                IMPORT,
                 /** Removes the committed offset; not within a transaction. */
                 REMOVE
             }

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -135,7 +136,7 @@ final class OffsetDecider {
         if (offset.partition() < 0 || offset.partition() >= topic.partitions()) {
             throw unknownPartition(topic, offset.partition()).toException();
         }
-        if (offset.offset() < 0 && offset.action() != Action.STORE_ANY) {
+        if (offset.offset() < 0 && offset.action() != Action.STORE_ANY && offset.action() != Action.IMPORT) {
             throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
         }
         if (offset.metadata().getBytes(StandardCharsets.UTF_8).length > GroupSettings.MAX_METADATA_BYTES) {
@@ -221,7 +222,9 @@ final class OffsetDecider {
                         0,
                         member == null ? 0 : member.joinEpoch(),
                         member == null ? 0 : commit.sequence())
-                .committedBy(commit.committerId(), commit.sequence());
+                .committedBy(commit.committerId(), commit.sequence())
+                .withImportedOffset(
+                        offset.action() == Action.IMPORT ? OptionalLong.of(offset.offset()) : OptionalLong.empty());
     }
 
     static Decision set(GroupsState state, GroupRequest.SetOffsets set, TopicCatalog catalog) throws FailureException {

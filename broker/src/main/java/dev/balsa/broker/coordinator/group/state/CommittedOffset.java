@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.state;
 
 import dev.balsa.broker.metadata.LogTruncation;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * A group's committed position in one partition.
@@ -13,6 +14,7 @@ import java.util.List;
  * @param committerId the random id of the client that has committed it, or 0
  * @param sequence the commit's sequence number at that client or member, or 0
  * @param recoveryTerm the term of the partition's latest {@link LogTruncation} at the time of the commit, or 0
+ * @param importedOffset what a mirror last stored for the partition. The commits of clients keep it.
  */
 public record CommittedOffset(
         long offset,
@@ -22,13 +24,39 @@ public record CommittedOffset(
         long writerEpoch,
         long committerId,
         long sequence,
-        int recoveryTerm) {
+        int recoveryTerm,
+        OptionalLong importedOffset) {
     public static final int NO_EPOCH = -1;
+
+    /** The offset that a mirror imports for a group whose real one cannot be copied yet. */
+    public static final long PLACEHOLDER = -1;
 
     /** An offset without a committer id that predates every recovery of its partition. */
     public CommittedOffset(
             long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
-        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, 0, sequence, 0);
+        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, 0, sequence, 0, OptionalLong.empty());
+    }
+
+    /** Whether this is a mirror's {@link #PLACEHOLDER}, which no client has committed. */
+    public boolean isPlaceholder() {
+        return offset == PLACEHOLDER && isImported();
+    }
+
+    private boolean isImported() {
+        return importedOffset.equals(OptionalLong.of(offset));
+    }
+
+    public CommittedOffset withImportedOffset(OptionalLong imported) {
+        return new CommittedOffset(
+                offset,
+                leaderEpoch,
+                metadata,
+                committedAtMs,
+                writerEpoch,
+                committerId,
+                sequence,
+                recoveryTerm,
+                imported);
     }
 
     /**
@@ -44,7 +72,15 @@ public record CommittedOffset(
         return id == 0
                 ? this
                 : new CommittedOffset(
-                        offset, leaderEpoch, metadata, committedAtMs, writerEpoch, id, number, recoveryTerm);
+                        offset,
+                        leaderEpoch,
+                        metadata,
+                        committedAtMs,
+                        writerEpoch,
+                        id,
+                        number,
+                        recoveryTerm,
+                        importedOffset);
     }
 
     /**
@@ -59,7 +95,7 @@ public record CommittedOffset(
     public CommittedOffset committedAfter(List<LogTruncation> truncations) {
         int term = truncations.stream().mapToInt(LogTruncation::term).max().orElse(0);
         return new CommittedOffset(
-                offset, leaderEpoch, metadata, committedAtMs, writerEpoch, committerId, sequence, term);
+                offset, leaderEpoch, metadata, committedAtMs, writerEpoch, committerId, sequence, term, importedOffset);
     }
 
     /** Returns where the group resumes: not beyond the point at which a later recovery has truncated the partition. */
@@ -75,6 +111,14 @@ public record CommittedOffset(
         return limit == offset
                 ? this
                 : new CommittedOffset(
-                        limit, NO_EPOCH, metadata, committedAtMs, writerEpoch, committerId, sequence, recoveryTerm);
+                        limit,
+                        NO_EPOCH,
+                        metadata,
+                        committedAtMs,
+                        writerEpoch,
+                        committerId,
+                        sequence,
+                        recoveryTerm,
+                        isImported() ? OptionalLong.of(limit) : importedOffset);
     }
 }

@@ -217,17 +217,21 @@ public record GroupsState(
         Map<PartitionKey, @Nullable CommittedOffset> offsets = new LinkedHashMap<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : committed.entrySet()) {
             CommittedOffset offset = entry.getValue();
+            CommittedOffset previous = group.offsets().get(entry.getKey());
             offsets.put(
                     entry.getKey(),
                     new CommittedOffset(
                             offset.offset(),
                             offset.leaderEpoch(),
                             offset.metadata(),
-                            commitTimeMs(group.offsets().get(entry.getKey())),
+                            commitTimeMs(previous),
                             offset.writerEpoch(),
                             offset.committerId(),
                             offset.sequence(),
-                            offset.recoveryTerm()));
+                            offset.recoveryTerm(),
+                            previous == null || offset.importedOffset().isPresent()
+                                    ? offset.importedOffset()
+                                    : previous.importedOffset()));
         }
         return group.withOffsets(offsets);
     }

@@ -1,0 +1,141 @@
+package dev.balsa.mirror;
+
+import dev.balsa.mirror.GroupPositions.Stored;
+import dev.balsa.proto.v1.AclResourceType;
+import dev.balsa.proto.v1.MirrorQueue;
+import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.TopicMetadata;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which settings a mirror may still change: those on which nothing depends that is in use on the copy. It reads
+ * the copy once, and its {@link #token} makes a change fail if a promotion has come in between.
+ */
+final class Ownership {
+    private final MirrorContext context;
+    private final String token;
+    private final Set<String> mirrored = new HashSet<>();
+    private final Set<String> promoted = new TreeSet<>();
+
+    /** The topics that are promoted, or that the copy has from elsewhere. */
+    private final Set<String> local = new TreeSet<>();
+
+    private final Map<String, Boolean> movedGroups = new HashMap<>();
+    private @Nullable Set<String> groups;
+    private @Nullable List<Setting.Acl> grants;
+
+    /** @param planned the topics that a plan would turn into mirrors */
+    Ownership(MirrorContext context, TopicSync topics, Collection<String> planned) {
+        this.context = context;
+        CopyCluster.Mirrors mirrors = context.copy().mirrorsWithToken();
+        token = mirrors.promotionsToken();
+        for (MirrorTopic mirror : mirrors.topics().values()) {
+            if (mirror.getLink().getSource().getClusterId().equals(topics.clusterId())) {
+                (mirror.getLink().getPromotedAtMs() == 0 ? mirrored : promoted).add(mirror.getTopic());
+            }
+        }
+        context.copy().refreshMetadata().getTopicsList().stream()
+                .map(TopicMetadata::getName)
+                .forEach(local::add);
+        local.addAll(promoted);
+        local.addAll(topics.withheld());
+        local.removeAll(mirrored);
+        planned.stream().filter(name -> !promoted.contains(name)).forEach(local::remove);
+        mirrors.topics().values().stream()
+                .filter(mirror -> local.contains(mirror.getTopic()))
+                .flatMap(mirror -> mirror.getQueuesList().stream())
+                .map(MirrorQueue::getGroup)
+                .forEach(group -> movedGroups.put(group, true));
+    }
+
+    String token() {
+        return token;
+    }
+
+    /** Returns why the setting belongs to the copy, or null if it still follows the source. */
+    @Nullable
+    String claim(Setting setting) {
+        return switch (setting) {
+            case Setting.Acl acl
+            when acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC) ->
+                local.stream()
+                        .filter(acl::covers)
+                        .findFirst()
+                        .map(name -> "it applies to topic " + name + ", which is "
+                                + (promoted.contains(name) ? "promoted" : "no mirror"))
+                        .orElse(null);
+            case Setting.Acl acl -> {
+                String user = claimOfUser(acl.entry().getPrincipal());
+                yield user == null && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_GROUP)
+                        ? claimOfGroups(acl::covers)
+                        : user;
+            }
+            case Setting.Quota quota -> claimOfQuota(quota);
+            case Setting.GroupOption option -> claimOfGroups(option.group()::equals);
+        };
+    }
+
+    /** Transactional ids and the cluster have no promotion, so their ACLs move with the first topic of a principal. */
+    private @Nullable String claimOfUser(String principal) {
+        for (String topic : promoted) {
+            if (principal.equals(Setting.Acl.ANY_USER)
+                    || grants().stream().anyMatch(acl -> acl.covers(topic) && acl.appliesTo(principal))) {
+                return principal + " may use topic " + topic + ", which is promoted";
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String claimOfQuota(Setting.Quota quota) {
+        if (promoted.isEmpty()) {
+            return null;
+        }
+        String user = quota.entity().getUser();
+        // Only enforced ACLs tell who uses a topic.
+        boolean areUsersKnown = !user.isEmpty()
+                && context.settings().copiesAcls()
+                && context.copy().principal().getAclsEnforced()
+                && promoted.stream().allMatch(topic -> grants().stream().anyMatch(acl -> acl.covers(topic)));
+        return areUsersKnown ? claimOfUser("User:" + user) : "it may apply to the clients of a promoted topic";
+    }
+
+    private List<Setting.Acl> grants() {
+        if (grants == null) {
+            grants = context.copy().acls().stream()
+                    .map(Setting.Acl::new)
+                    .filter(acl -> !acl.isDenial() && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC))
+                    .toList();
+        }
+        return grants;
+    }
+
+    private @Nullable String claimOfGroups(Predicate<String> isCovered) {
+        if (groups == null) {
+            groups = new TreeSet<>(context.copy().groups());
+            groups.addAll(movedGroups.keySet());
+        }
+        List<String> covered = groups.stream().filter(isCovered).toList();
+        List<String> unknown =
+                covered.stream().filter(name -> !movedGroups.containsKey(name)).toList();
+        movedGroups.putAll(context.tasks().forEach(unknown, this::hasMoved).all());
+        return covered.stream()
+                .filter(name -> movedGroups.getOrDefault(name, false))
+                .findFirst()
+                .map(name -> "it applies to group " + name + ", which has moved to the copy")
+                .orElse(null);
+    }
+
+    private boolean hasMoved(String group) {
+        return context.copy().offsets(group).stream()
+                .anyMatch(each -> local.contains(each.getTarget().getTopic())
+                        || Stored.of(each).isLocal());
+    }
+}

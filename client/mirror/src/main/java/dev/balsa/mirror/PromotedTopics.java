@@ -1,0 +1,79 @@
+package dev.balsa.mirror;
+
+import dev.balsa.mirror.Source.Bounds;
+import dev.balsa.mirror.Tally.Subject;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that the selected topics which are already promoted still have all that their source has. After a rehearsal,
+ * they do not.
+ */
+record PromotedTopics(MirrorContext context) {
+    static final String EXCLUDE = "if the topic is in use here, leave it out with --exclude-topics";
+
+    /** Returns those whose source topic is still the one that was mirrored. */
+    List<TopicState> topics() {
+        return context.topics().values().stream()
+                .filter(topic -> topic.isPromoted() && topic.lossCause() == null)
+                .toList();
+    }
+
+    /** Returns the partitions whose end at the promotion is known. */
+    List<PartitionState> partitions() {
+        return topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(partition -> partition.promotedEndOffset() >= 0)
+                .toList();
+    }
+
+    void compareBounds(Assessment assessment) {
+        for (TopicState topic : topics()) {
+            if (topic.mirror().getLink().getPromotedEndOffsetsList().contains(-1L)) {
+                assessment.notChecked(
+                        Subject.TOPICS,
+                        topic.name(),
+                        "topic " + topic.name()
+                                + " had an unavailable partition at its forced promotion, so it cannot be compared; "
+                                + EXCLUDE);
+            }
+        }
+        List<PartitionState> partitions = partitions();
+        var starts = context.tasks()
+                .retry(() -> context.copy().startOffsets(partitions).all());
+        context.tasks().retry(() -> context.sourceBounds(partitions).all()).forEach((partition, source) -> {
+            partition.onSource(source, context.nowMs());
+            String difference = difference(partition, source, starts.getOrDefault(partition, 0L));
+            if (difference != null) {
+                assessment.differs(Subject.TOPICS, partition.topic().name(), partition + ": " + difference);
+            }
+        });
+    }
+
+    private static @Nullable String difference(PartitionState partition, Bounds source, long startOffset) {
+        long endOffset = partition.promotedEndOffset();
+        if (source.endOffset() < endOffset) {
+            return "the source has lost offsets " + source.endOffset() + " to " + (endOffset - 1)
+                    + ", so only the promoted copy has them; " + EXCLUDE;
+        } else if (Math.min(startOffset, endOffset) > source.startOffset()
+                && !partition.topic().isPurgedByStreams()) {
+            return "the records before offset " + startOffset + " are deleted only on the promoted copy; " + EXCLUDE;
+        }
+        return sourceWritten(partition, source.endOffset());
+    }
+
+    /** Describes the offsets that the source has beyond a promoted partition's end, or returns null. */
+    static @Nullable String sourceWritten(PartitionState partition, long sourceEndOffset) {
+        long endOffset = partition.promotedEndOffset();
+        String afterRehearsal = ", or if the promotion was a rehearsal, delete the copy and restart `balsa mirror run`";
+        if (endOffset >= 0 && sourceEndOffset > endOffset) {
+            return "the source has offsets " + endOffset + " to " + (sourceEndOffset - 1)
+                    + ", which the promoted copy lacks; move their producer and send them again" + afterRehearsal;
+        }
+        // The copy has no partition to report them on, so the first one stands for them.
+        return partition.name().partition() == 0 && partition.topic().hasGrownSincePromotion()
+                ? "the source has further partitions, which the promoted copy lacks; move their producers and send their records again"
+                        + afterRehearsal
+                : null;
+    }
+}
