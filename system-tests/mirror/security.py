@@ -87,7 +87,8 @@ def rate_limit(source, copy):
     seconds = time.monotonic() - started
     # A burst of up to 2,500 KiB is tolerated.
     check(seconds > 10, f"7,500 KiB took only {seconds:.1f} s at 500 KiB/s")
-    secure_mirror("promote", "--topics", "shop-bulk", "--verify").finish()
+    check_fails(secure_mirror("promote"), "may hide topics", "may hide groups")
+    secure_mirror("promote", "--topics", "shop-bulk", "--groups", "shop-.*", "--verify").finish()
     running.finish(terminate=True)
     check(not any(PASSWORD in line for line in running.lines + running.errors), "the mirror prints a password")
     passed(f"no right on either cluster resource is needed; 7,500 KiB take {seconds:.0f} s at 500 KiB/s")
@@ -106,7 +107,7 @@ def acls_and_quotas(source, copy):
         await_equal(f"the quota of {entity}", lambda: copy.quota(entity), {"producer_byte_rate": rate}, running)
     # This fence against late producers must stay at the source.
     source.add_acls("DENY", "*", *TOPIC, ["WRITE"])
-    secure_mirror("promote", "--acls", "--quotas").finish()
+    secure_mirror("promote", "--topics", "shop-.*", "--acls", "--quotas").finish()
     check_equal("the ACLs", copy.acls("alice"), source.acls("alice"))
 
     copy.set_password("alice", PASSWORD)

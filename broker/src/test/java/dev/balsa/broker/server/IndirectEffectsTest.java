@@ -1,7 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.proto.v1.MirrorServiceGrpc;
-import org.junit.jupiter.params.provider.ValueSource;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.BROKERS;
 import static dev.balsa.broker.server.AuthorizedCluster.eventually;
@@ -23,6 +21,7 @@ import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.Queue;
@@ -45,6 +44,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The part of the authorization matrix for topics that a request does not name. A user with all rights on topics and
@@ -177,7 +177,8 @@ class IndirectEffectsTest {
         Scene scene = new Scene(READ, SOURCE, /* lacksRight= */ true).choose(ADMIN);
         String option = isFailureOption ? "share.delivery.count.limit" : DEAD_LETTERS;
         String value = isFailureOption ? "2" : scene.name(DEAD);
-        String token = scene.require(MirrorServiceGrpc.getListMirrorsMethod(), "").getPromotionsToken();
+        String token =
+                scene.require(MirrorServiceGrpc.getListMirrorsMethod(), "").getPromotionsToken();
         scene.require(
                 ConfigServiceGrpc.getAlterConfigsMethod(),
                 "type: CONFIG_RESOURCE_TYPE_GROUP name: '%s' changes {name: '%s' value: '%s'} promotions_token: '%s'"
@@ -273,7 +274,9 @@ class IndirectEffectsTest {
                         .getQueues(0);
                 assertTrue(
                         queue.getCounts().getDeadLettering() == 0
-                                || queue.getPartitions(0).getProblem().matches(".*(is not allowed|a mirror has copied).*"),
+                                || queue.getPartitions(0)
+                                        .getProblem()
+                                        .matches(".*(is not allowed|a mirror has copied).*"),
                         queue::toString);
             });
             return records(DEAD) > 0;

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.proto.v1.AclEntry;
-import dev.balsa.proto.v1.ClientQuotaEntry;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Source;
+import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.proto.v1.ClientQuotaEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -60,7 +60,10 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
 
     private <V> Lookup<String, V> lookUp(Collection<Group> groups, Function<ModelCluster.Group, V> read) {
         var absent = new ModelCluster.Group(false, new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
-        return lookUp(groups.stream().map(Group::name).toList(), _ -> true, name -> read.apply(cluster.groups.getOrDefault(name, absent)));
+        return lookUp(
+                groups.stream().map(Group::name).toList(),
+                _ -> true,
+                name -> read.apply(cluster.groups.getOrDefault(name, absent)));
     }
 
     @Override

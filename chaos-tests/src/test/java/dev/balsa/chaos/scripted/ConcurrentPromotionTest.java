@@ -139,7 +139,8 @@ class ConcurrentPromotionTest {
             log.append(record("c", "c"));
             steps.forcePromotion();
 
-            assertMentions("orders-0: keys whose last mirrored record only one side has: 1", steps.problems(Mirror::verify));
+            assertMentions(
+                    "orders-0: keys whose last mirrored record only one side has: 1", steps.problems(Mirror::verify));
         }
     }
 

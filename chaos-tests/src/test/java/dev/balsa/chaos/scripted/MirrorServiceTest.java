@@ -1,8 +1,5 @@
 package dev.balsa.chaos.scripted;
 
-import io.grpc.MethodDescriptor;
-import dev.balsa.proto.v1.SecurityServiceGrpc;
-import dev.balsa.proto.v1.ConfigServiceGrpc;
 import static dev.balsa.proto.v1.MirrorServiceGrpc.getImportMirrorOffsetsMethod;
 import static dev.balsa.proto.v1.MirrorServiceGrpc.getImportMirrorQueueMethod;
 import static dev.balsa.proto.v1.MirrorServiceGrpc.getListMirrorsMethod;
@@ -20,13 +17,16 @@ import com.google.protobuf.TextFormat;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
+import io.grpc.MethodDescriptor;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -237,9 +237,11 @@ class MirrorServiceTest {
         calls.untilAccepted(getProduceMethod(), mirrorWrite(0, 0, "a", "b", "c"));
         calls.call(getImportMirrorQueueMethod(), queueImport(0));
         var received = calls.call(QueueServiceGrpc.getReceiveMethod(), "group: 'q' topic: 't' wait_ms: 5000");
-        received.getDeliveriesList().forEach(record -> calls.untilAccepted(
-                QueueServiceGrpc.getAcknowledgeMethod(),
-                "group: 'q' acknowledgements {receipt: '" + record.getReceipt() + "' type: ACKNOWLEDGE_TYPE_ACCEPT}"));
+        received.getDeliveriesList()
+                .forEach(record -> calls.untilAccepted(
+                        QueueServiceGrpc.getAcknowledgeMethod(),
+                        "group: 'q' acknowledgements {receipt: '" + record.getReceipt()
+                                + "' type: ACKNOWLEDGE_TYPE_ACCEPT}"));
 
         assertEquals(Set.of("GROUP_NOT_EMPTY"), calls.errors(getImportMirrorQueueMethod(), queueImport(1)));
     }
@@ -247,19 +249,26 @@ class MirrorServiceTest {
     @Test
     void delayedChangeOfASettingCannotFollowAPromotion() {
         put("partitions: 1");
-        String token = " promotions_token: '" + calls.call(getListMirrorsMethod(), "").getPromotionsToken() + "'";
-        String acl = "{principal: 'User:a' host: '*' operation: ACL_OPERATION_TYPE_READ resource_type: ACL_RESOURCE_TYPE_TOPIC"
-                + " resource_name: 't' pattern_type: ACL_PATTERN_TYPE_LITERAL permission: ACL_PERMISSION_TYPE_ALLOW}";
+        String token =
+                " promotions_token: '" + calls.call(getListMirrorsMethod(), "").getPromotionsToken() + "'";
+        String acl =
+                "{principal: 'User:a' host: '*' operation: ACL_OPERATION_TYPE_READ resource_type: ACL_RESOURCE_TYPE_TOPIC"
+                        + " resource_name: 't' pattern_type: ACL_PATTERN_TYPE_LITERAL permission: ACL_PERMISSION_TYPE_ALLOW}";
         Map<MethodDescriptor<?, ?>, String> changes = Map.of(
-                SecurityServiceGrpc.getCreateAclsMethod(), "acls " + acl,
-                SecurityServiceGrpc.getDeleteAclsMethod(), "filters " + acl,
-                SecurityServiceGrpc.getAlterClientQuotaMethod(), "quota {entity {user: 'a'} values {key: 'producer_byte_rate' value: 9999}}",
-                ConfigServiceGrpc.getAlterConfigsMethod(), "type: CONFIG_RESOURCE_TYPE_GROUP name: 'q' changes {name: 'share.delivery.count.limit' value: '3'}");
+                SecurityServiceGrpc.getCreateAclsMethod(),
+                "acls " + acl,
+                SecurityServiceGrpc.getDeleteAclsMethod(),
+                "filters " + acl,
+                SecurityServiceGrpc.getAlterClientQuotaMethod(),
+                "quota {entity {user: 'a'} values {key: 'producer_byte_rate' value: 9999}}",
+                ConfigServiceGrpc.getAlterConfigsMethod(),
+                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'q' changes {name: 'share.delivery.count.limit' value: '3'}");
         changes.forEach((method, request) -> calls.call(method, request + token));
 
         promote();
 
-        changes.forEach((method, request) -> assertEquals(Set.of("NOT_A_MIRROR"), calls.errors(method, request + token), request));
+        changes.forEach((method, request) ->
+                assertEquals(Set.of("NOT_A_MIRROR"), calls.errors(method, request + token), request));
     }
 
     @Test

@@ -8,12 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.BlockingClient;
 import dev.balsa.chaos.simulated.ScriptedCluster;
-import dev.balsa.chaos.workload.MirrorCommands.Command;
 import dev.balsa.chaos.workload.ModelCluster;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Mirror;
-import dev.balsa.mirror.Tally;
-import dev.balsa.mirror.TopicStatus;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;
@@ -21,18 +18,12 @@ import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.ClientQuotaEntity;
 import dev.balsa.proto.v1.ClientQuotaEntry;
-import dev.balsa.proto.v1.GroupServiceGrpc;
-import dev.balsa.proto.v1.OffsetServiceGrpc;
-import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
-import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,8 +39,9 @@ class MirrorSettingsTest {
     private static final TopicPartition PAYMENTS = new TopicPartition("shop-payments", 0);
     private static final String READS_PAYMENTS = "ALLOW READ audit TOPIC shop-payments";
 
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 3).option("offsets.topic.num.partitions", "1").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .option("offsets.topic.num.partitions", "1")
+            .startAll();
     private final BlockingClient copy = cluster.via(1);
     private final TextCalls calls = TextCalls.of(cluster);
     private final ModelCluster source = new ModelCluster(() -> cluster.elapsed().toMillis());
@@ -71,15 +63,16 @@ class MirrorSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "ALLOW READ other TOPIC shop-orders",
-        "ALLOW READ other TOPIC shop-*",
-        "ALLOW READ other TOPIC *",
-        "DENY READ other TOPIC shop-orders",
-        "ALLOW READ other GROUP billing",
-        "ALLOW READ other GROUP bil*",
-        "ALLOW WRITE shop TRANSACTIONAL_ID till"
-    })
+    @ValueSource(
+            strings = {
+                "ALLOW READ other TOPIC shop-orders",
+                "ALLOW READ other TOPIC shop-*",
+                "ALLOW READ other TOPIC *",
+                "DENY READ other TOPIC shop-orders",
+                "ALLOW READ other GROUP billing",
+                "ALLOW READ other GROUP bil*",
+                "ALLOW WRITE shop TRANSACTIONAL_ID till"
+            })
     void rightOfAPromotedTopicIsNeitherRemovedNorRestored(String acl) {
         add("ALLOW WRITE shop TOPIC shop-orders", acl);
         steps.runUntilEqual();
@@ -104,7 +97,9 @@ class MirrorSettingsTest {
         source.quotas().set(0, quota(1));
 
         steps.awaitHealth("MIRROR_INCOMPLETE", "clients of a promoted topic");
-        assertEquals(List.of(quota(10_000)), calls.call(SecurityServiceGrpc.getListClientQuotasMethod(), "").getQuotasList());
+        assertEquals(
+                List.of(quota(10_000)),
+                calls.call(SecurityServiceGrpc.getListClientQuotasMethod(), "").getQuotasList());
         assertMentions("producer_byte_rate", steps.promote());
         assertEquals("", steps.with("--exclude-settings quota.*").promote());
     }
@@ -132,7 +127,9 @@ class MirrorSettingsTest {
         cluster.eventually(() -> assertEquals(Set.of(acl(READS_PAYMENTS)), onCopy()));
         assertMentions("10.0.0.0/8", steps.problems(Mirror::plan));
         assertMentions("10.0.0.0/8", steps.problems(Mirror::verify));
-        assertMentions("since the copy would lack ACL DENY", steps.with("--exclude-settings ACL.DENY.*").promote());
+        assertMentions(
+                "since the copy would lack ACL DENY",
+                steps.with("--exclude-settings ACL.DENY.*").promote());
         assertEquals("", steps.with("--exclude-settings .*User:eve.*").promote());
         assertEquals(Set.of(acl(READS_PAYMENTS)), onCopy());
     }
@@ -188,7 +185,9 @@ class MirrorSettingsTest {
         cluster.advance(Duration.ofSeconds(10));
 
         assertEquals(Set.of(acl(READS_PAYMENTS)), onCopy());
-        assertEquals(1, calls.call(SecurityServiceGrpc.getListClientQuotasMethod(), "").getQuotasCount());
+        assertEquals(
+                1,
+                calls.call(SecurityServiceGrpc.getListClientQuotasMethod(), "").getQuotasCount());
     }
 
     /** Shows that the mirror has run, and that the rights on a mirror topic still follow the source. */
@@ -209,7 +208,8 @@ class MirrorSettingsTest {
     }
 
     private Set<AclEntry> onCopy() {
-        return Set.copyOf(calls.call(SecurityServiceGrpc.getListAclsMethod(), "").getAclsList());
+        return Set.copyOf(
+                calls.call(SecurityServiceGrpc.getListAclsMethod(), "").getAclsList());
     }
 
     private static AclEntry acl(String text) {
@@ -221,7 +221,8 @@ class MirrorSettingsTest {
                 .setPrincipal("User:" + fields[2])
                 .setResourceType(AclResourceType.valueOf("ACL_RESOURCE_TYPE_" + fields[3]))
                 .setResourceName(isPrefix ? fields[4].replace("*", "") : fields[4])
-                .setPatternType(isPrefix ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                .setPatternType(
+                        isPrefix ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
                 .setHost(fields.length > 5 ? fields[5] : "*")
                 .build();
     }

@@ -1,9 +1,5 @@
 package dev.balsa.chaos.scripted;
 
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-import dev.balsa.mirror.TopicStatus;
-import dev.balsa.mirror.MirrorAdmin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,12 +14,16 @@ import dev.balsa.chaos.workload.TaskProcess;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.mirror.Findings;
 import dev.balsa.mirror.Mirror;
+import dev.balsa.mirror.MirrorAdmin;
 import dev.balsa.mirror.MirrorSettings;
 import dev.balsa.mirror.Selection;
+import dev.balsa.mirror.TopicStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -68,7 +68,14 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source, MirrorSettings 
         return new MirrorCommands(
                 cluster::startTaskProcess,
                 source,
-                new MirrorSettings(settings.topics(), settings.groups(), settings.settings(), settings.copiesAcls(), settings.copiesQuotas(), writes(acceptedGaps), TUNING));
+                new MirrorSettings(
+                        settings.topics(),
+                        settings.groups(),
+                        settings.settings(),
+                        settings.copiesAcls(),
+                        settings.copiesQuotas(),
+                        writes(acceptedGaps),
+                        TUNING));
     }
 
     List<TopicStatus> status() {
@@ -127,7 +134,11 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source, MirrorSettings 
     /** Starts a mirror that looks up the ends of idle partitions only every ten minutes. */
     void runWithRareChecksOfTheCopy() {
         var tuning = new MirrorSettings.Tuning(/* intervalMs= */ 500, /* stallMs= */ 600_000, 1 << 10, 1 << 20);
-        new MirrorCommands(cluster::startTaskProcess, source, new MirrorSettings(Selection.ALL, Selection.ALL, false, false, writes(), tuning)).run();
+        new MirrorCommands(
+                        cluster::startTaskProcess,
+                        source,
+                        new MirrorSettings(Selection.ALL, Selection.ALL, false, false, writes(), tuning))
+                .run();
     }
 
     String tryForcePromotion() {

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.scripted;
 
-import dev.balsa.proto.v1.PartitionServiceGrpc;
 import static dev.balsa.chaos.scripted.MirrorSteps.assertMentions;
 import static dev.balsa.chaos.workload.ModelLog.record;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -15,24 +14,14 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Mirror;
 import dev.balsa.mirror.Tally;
 import dev.balsa.mirror.TopicStatus;
-import dev.balsa.proto.v1.AclEntry;
-import dev.balsa.proto.v1.AclOperationType;
-import dev.balsa.proto.v1.AclPatternType;
-import dev.balsa.proto.v1.AclPermissionType;
-import dev.balsa.proto.v1.AclResourceType;
-import dev.balsa.proto.v1.ClientQuotaEntity;
-import dev.balsa.proto.v1.ClientQuotaEntry;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceRequest;
-import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,8 +34,9 @@ class MirrorVerdictTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition RESULTS = new TopicPartition("results", 0);
 
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 3).option("offsets.topic.num.partitions", "1").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .option("offsets.topic.num.partitions", "1")
+            .startAll();
     private final BlockingClient copy = cluster.via(1);
     private final ModelCluster source = new ModelCluster(() -> cluster.elapsed().toMillis());
     private final MirrorSteps steps = new MirrorSteps(cluster, source);
@@ -74,7 +64,9 @@ class MirrorVerdictTest {
         commit("billing", 6);
         cluster.advance(Duration.ofSeconds(10));
         assertEquals(2, committed("billing"));
-        assertTrue(steps.status().getFirst().offsetsAgeMs() >= 19_000, () -> steps.status().toString());
+        assertTrue(
+                steps.status().getFirst().offsetsAgeMs() >= 19_000,
+                () -> steps.status().toString());
 
         source.log(RESULTS).endTransaction(1, true);
         source.log(RESULTS).appendInTransaction(1, record(null, "third"));
@@ -110,7 +102,10 @@ class MirrorVerdictTest {
         source.createShareGroup("workers");
         commit("workers", 5);
         cluster.advance(Duration.ofSeconds(5));
-        assertFalse(TextCalls.of(cluster).call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'latecomer'").getOffsets(0).hasOffset());
+        assertFalse(TextCalls.of(cluster)
+                .call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'latecomer'")
+                .getOffsets(0)
+                .hasOffset());
         source.setDown(true);
 
         Command forced = steps.startForcedPromotion();
@@ -120,7 +115,9 @@ class MirrorVerdictTest {
         assertMentions("group billing may read up to 8 records again in orders-0", notes);
         assertMentions("group latecomer may read up to 10 records again in orders-0; it has no offset yet", notes);
         assertMentions("share group workers", notes);
-        var offset = TextCalls.of(cluster).call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'latecomer'").getOffsets(0);
+        var offset = TextCalls.of(cluster)
+                .call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'latecomer'")
+                .getOffsets(0);
         assertTrue(offset.hasOffset() && offset.getOffset() == 0, offset::toString);
     }
 
@@ -140,7 +137,11 @@ class MirrorVerdictTest {
             case "members" -> source.group("billing").assignedTopics().add("orders");
             case "partition" -> source.topic("orders").logs().add(source.log(RESULTS));
             case "recreated" -> source.createTopic("orders", 1, Map.of());
-            default -> TextCalls.of(cluster).call(PartitionServiceGrpc.getDeleteRecordsMethod(), "target {topic: 'orders'} before_offset: 2");
+            default ->
+                TextCalls.of(cluster)
+                        .call(
+                                PartitionServiceGrpc.getDeleteRecordsMethod(),
+                                "target {topic: 'orders'} before_offset: 2");
         }
 
         assertFalse(steps.promote().isEmpty());
@@ -156,7 +157,9 @@ class MirrorVerdictTest {
 
         assertMentions("offsets 10 to 14", steps.problems(Mirror::plan));
         assertMentions("offsets 10 to 14", steps.promote());
-        assertEquals("MIRROR_READ_ONLY", copy.tryProduce("results", 0, "own").getError().getReason());
+        assertEquals(
+                "MIRROR_READ_ONLY",
+                copy.tryProduce("results", 0, "own").getError().getReason());
 
         var _ = TextCalls.of(cluster).call(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'orders'");
         steps.awaitHealth("MIRROR_INCOMPLETE", "restart the mirror");
@@ -176,7 +179,9 @@ class MirrorVerdictTest {
         assertMentions("topic refunds", steps.problems(Mirror::plan));
         Command verify = steps.start(Mirror::verify);
         assertMentions("topic refunds has no mirror", steps.problems(verify));
-        assertEquals(new Tally(Tally.Subject.TOPICS, true, 2, 1, 0), verify.result().resultNow().tallies().getFirst());
+        assertEquals(
+                new Tally(Tally.Subject.TOPICS, true, 2, 1, 0),
+                verify.result().resultNow().tallies().getFirst());
         assertMentions("topic refunds has no mirror", steps.promote());
         assertFalse(steps.status().getFirst().isHealthy());
 
@@ -308,6 +313,9 @@ class MirrorVerdictTest {
     }
 
     private boolean hasOffsets(String group) {
-        return TextCalls.of(cluster).call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: '" + group + "'").getOffsetsCount() > 0;
+        return TextCalls.of(cluster)
+                        .call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: '" + group + "'")
+                        .getOffsetsCount()
+                > 0;
     }
 }

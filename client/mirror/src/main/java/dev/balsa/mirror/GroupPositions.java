@@ -247,13 +247,16 @@ final class GroupPositions {
         var stored = onCopy(local).values();
         stored.values().removeIf(Map::isEmpty);
         var unlisted = atSource(stored.entrySet().stream()
-                .filter(each -> each.getValue().values().stream().anyMatch(one -> one.imported().isPresent()))
+                .filter(each -> each.getValue().values().stream()
+                        .anyMatch(one -> one.imported().isPresent()))
                 .map(each -> Objects.requireNonNull(local.get(each.getKey())))
                 .toList());
-        assessment.notChecked(Subject.GROUPS, "the source no longer lists, and cannot describe, group ", unlisted.errors());
+        assessment.notChecked(
+                Subject.GROUPS, "the source no longer lists, and cannot describe, group ", unlisted.errors());
         for (String name : stored.keySet()) {
             if (!unlisted.values().getOrDefault(name, Map.of()).isEmpty()) {
-                assessment.notChecked(Subject.GROUPS, name, "the source has not listed group " + name + "; repeat this command");
+                assessment.notChecked(
+                        Subject.GROUPS, name, "the source has not listed group " + name + "; repeat this command");
             } else if (!unlisted.errors().containsKey(name)) {
                 assessment.note("group " + name + " exists only on the copy, and keeps its position there");
             }

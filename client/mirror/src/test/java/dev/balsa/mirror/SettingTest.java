@@ -1,10 +1,10 @@
 package dev.balsa.mirror;
 
-import dev.balsa.proto.v1.AclPatternType;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
+import dev.balsa.proto.v1.AclPatternType;
 import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,7 +65,10 @@ class SettingTest {
                 .setHost(fields[2])
                 .setResourceType(AclResourceType.ACL_RESOURCE_TYPE_TOPIC)
                 .setResourceName(fields[3])
-                .setPatternType(fields[3].endsWith("-") ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                .setPatternType(
+                        fields[3].endsWith("-")
+                                ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED
+                                : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
                 .build());
     }
 }

@@ -50,6 +50,12 @@ class TopicOptionsTest {
                 TopicOptions.wanted(Map.of(difference, new Option(unlimited, true))));
         assertEquals(
                 Map.of(after, "9", before, "5"),
-                TopicOptions.wanted(Map.of(difference, new Option("5", false), after, new Option("9", false), before, new Option(unlimited, true))));
+                TopicOptions.wanted(Map.of(
+                        difference,
+                        new Option("5", false),
+                        after,
+                        new Option("9", false),
+                        before,
+                        new Option(unlimited, true))));
     }
 }

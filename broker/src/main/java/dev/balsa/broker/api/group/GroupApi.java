@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.group;
 
-import java.util.stream.IntStream;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
@@ -49,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -286,7 +286,8 @@ public final class GroupApi {
 
     /** Returns the broker that is believed to lead each partition of the groups; -1 for one without a leader. */
     public IntStream coordinatorIds() {
-        return IntStream.range(0, router.partitions()).map(partition -> router.leader(partition).leaderId());
+        return IntStream.range(0, router.partitions())
+                .map(partition -> router.leader(partition).leaderId());
     }
 
     private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) throws FailureException {
