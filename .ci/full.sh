@@ -16,7 +16,7 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
+  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror mirror-versions test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
   pit-{core,runtime,broker})
 
 run_part() {
@@ -163,7 +163,11 @@ part_kafka-applications() {
 part_mirror() {
   require_clients
   require_debian kcat:kcat tc:iproute2
-  system-tests/mirror/check
+  system-tests/mirror/check shapes security failures applications force narrow
+}
+
+part_mirror-versions() {
+  system-tests/mirror/check versions
 }
 
 part_test-kit() {

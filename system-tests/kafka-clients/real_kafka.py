@@ -21,23 +21,32 @@ class Kafka:
         """Starts an empty cluster with a new id."""
         shutil.rmtree(self.directory, ignore_errors=True)
         self.directory.mkdir()
-        cluster_id = uuid.uuid4().hex[:21] + "Q"
         for broker in self.ports:
             self.properties(broker).write_text("\n".join(self.configuration(broker)))
-            self.java("StorageTool", "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", self.properties(broker)).finish()
+        self.prepare_metadata()
         self.restart_killed()
         return self
+
+    def prepare_metadata(self):
+        cluster_id = uuid.uuid4().hex[:21] + "Q"
+        for broker in self.ports:
+            self.java("StorageTool", "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", self.properties(broker)).finish()
 
     def properties(self, broker):
         return self.directory / f"{broker}.properties"
 
+    def membership(self, broker):
+        port = self.ports[broker]
+        return [
+            "process.roles=broker,controller", f"node.id={broker}",
+            "controller.quorum.voters=" + ",".join(f"{voter}@127.0.0.1:{first + 10}" for voter, first in self.ports.items()),
+            f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{port + 10}", "controller.listener.names=CONTROLLER"]
+
     def configuration(self, broker):
-        replicas, majority, port = len(self.ports), len(self.ports) // 2 + 1, self.ports[broker]
+        replicas, majority = len(self.ports), len(self.ports) // 2 + 1
         internal = ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")
         return [
-            "process.roles=broker,controller", f"node.id={broker}", f"log.dirs={self.directory / str(broker)}",
-            "controller.quorum.voters=" + ",".join(f"{voter}@127.0.0.1:{first + 10}" for voter, first in self.ports.items()),
-            f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{port + 10}", "controller.listener.names=CONTROLLER",
+            *self.membership(broker), f"log.dirs={self.directory / str(broker)}",
             f"default.replication.factor={replicas}", f"min.insync.replicas={majority}",
             *(f"{topic}.{option}" for topic in internal for option in (f"replication.factor={replicas}", "num.partitions=1")),
             *(f"{topic}.min.isr={majority}" for topic in internal[1:]),
@@ -51,7 +60,10 @@ class Kafka:
             process.wait()
 
     def restart_killed(self):
-        for broker in self.ports.keys() - self.programs.keys():
+        self.restart(*(self.ports.keys() - self.programs.keys()))
+
+    def restart(self, *brokers):
+        for broker in brokers:
             self.programs[broker] = self.java(f"Kafka {broker}", "kafka.Kafka", self.properties(broker))
         for broker, program in self.programs.items():
             program.until("it opened its port", lambda: self.is_listening(broker))
@@ -63,3 +75,19 @@ class Kafka:
     def segments(self, topic, partition=0):
         """The log files of the first broker."""
         return sorted((self.directory / "1" / f"{topic}-{partition}").glob("*.log"))
+
+
+class ZooKeeperKafka(Kafka):
+    """A Kafka before 4.0 that keeps its metadata in one ZooKeeper server. The brokers wait for it."""
+
+    ZOOKEEPER_PORT = PORT + 50
+
+    def prepare_metadata(self):
+        file = self.directory / "zookeeper.properties"
+        file.write_text("\n".join([
+            f"dataDir={self.directory / 'zookeeper'}", "clientPortAddress=127.0.0.1", f"clientPort={self.ZOOKEEPER_PORT}",
+            "admin.enableServer=false"]))
+        self.java("ZooKeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", file)
+
+    def membership(self, broker):
+        return [f"broker.id={broker}", f"zookeeper.connect=127.0.0.1:{self.ZOOKEEPER_PORT}", f"listeners=PLAINTEXT://127.0.0.1:{self.ports[broker]}"]

@@ -61,11 +61,11 @@ def await_equal(what, probe, expected, *programs):
     check_equal(what, found, expected)
 
 
-def libraries(directory):
+def libraries(directory, *options):
     """The class path of a pom.xml of this repository."""
-    file = DOWNLOADS / f"{Path(directory).name}.classpath"
+    file = DOWNLOADS / f"{Path(directory).name}{''.join(options)}.classpath"
     if not file.exists():
-        Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", ROOT / directory / "pom.xml",
+        Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", ROOT / directory / "pom.xml", *options,
                 "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath", f"-Dmdep.outputFile={file}").finish()
     return file.read_text()
 
@@ -88,6 +88,11 @@ def start_program(main, path, *arguments):
 
 def start_kafka(*options, brokers=1):
     return Kafka(WORK / "kafka", functools.partial(java, libraries("bench/kafka")), brokers, options).create()
+
+
+def old_kafka(version):
+    """Starts programs with the class path of a Kafka broker of this version."""
+    return functools.partial(java, libraries("system-tests/mirror/old-kafka", f"-Dkafka.version={version}"))
 
 
 class Clients:

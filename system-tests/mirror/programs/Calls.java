@@ -26,6 +26,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -105,10 +107,18 @@ public final class Calls {
 
     /** Returns once the leaders respond. */
     public void create(String topic, int partitions, Map<String, String> options) throws Exception {
-        var created = new NewTopic(topic, Optional.of(partitions), Optional.empty()).configs(options);
-        admin.createTopics(List.of(created)).all().get();
+        createTopic(new NewTopic(topic, Optional.of(partitions), Optional.empty()).configs(options), partitions);
+    }
+
+    /** Creates a topic with one partition, which the first of the brokers leads. */
+    public void createOn(String topic, List<Integer> brokers, Map<String, String> options) throws Exception {
+        createTopic(new NewTopic(topic, Map.of(0, brokers)).configs(options), 1);
+    }
+
+    private void createTopic(NewTopic topic, int partitions) throws Exception {
+        admin.createTopics(List.of(topic)).all().get();
         try (var consumer = consumer(Map.of())) {
-            consumer.endOffsets(IntStream.range(0, partitions).mapToObj(i -> new TopicPartition(topic, i)).toList());
+            consumer.endOffsets(IntStream.range(0, partitions).mapToObj(i -> new TopicPartition(topic.name(), i)).toList());
         }
     }
 
@@ -246,6 +256,25 @@ public final class Calls {
             OffsetAndMetadata one = offsets.get(partition);
             return Arrays.asList(one.offset(), one.metadata(), one.leaderEpoch().orElse(null));
         });
+    }
+
+    /** Takes the offsets by group and partition. */
+    public void setOffsets(Map<String, Map<String, Long>> groups) throws Exception {
+        List<Future<Void>> commits = new ArrayList<>();
+        groups.forEach((group, offsets) -> commits.add(admin.alterConsumerGroupOffsets(group, offsets.entrySet().stream()
+                .collect(Collectors.toMap(one -> partition(one.getKey()), one -> new OffsetAndMetadata(one.getValue())))).all()));
+        for (var commit : commits) {
+            commit.get();
+        }
+    }
+
+    /** Returns the offsets of every group that has one. */
+    public Map<String, Map<String, Long>> allOffsets() throws Exception {
+        var groups = admin.listGroups().all().get().stream()
+                .collect(Collectors.toMap(GroupListing::groupId, _ -> new ListConsumerGroupOffsetsSpec()));
+        return admin.listConsumerGroupOffsets(groups).all().get().entrySet().stream()
+                .filter(group -> !group.getValue().isEmpty())
+                .collect(Collectors.toMap(Map.Entry::getKey, group -> byName(group.getValue().keySet(), one -> group.getValue().get(one).offset())));
     }
 
     public int members(String group) throws Exception {
