@@ -116,6 +116,7 @@ final class OffsetService implements BindableService {
             CommittedOffset committed = offset.committed();
             if (committed != null) {
                 committed.importedOffset().ifPresent(message::setImportedOffset);
+                message.setImported(committed.isImported());
             }
             if (committed != null && committed.isPosition()) {
                 message.setOffset(committed.offset())

@@ -135,6 +135,36 @@ class MirrorSettingsTest {
     }
 
     @Test
+    void excludedDenialOfWritesLeavesItsGrant() {
+        String grant = "ALLOW WRITE shop TOPIC shop-orders";
+        add(grant);
+        steps.runUntilEqual().process().kill();
+        add("DENY WRITE shop TOPIC shop-orders");
+
+        assertEquals("", steps.with("--exclude-settings ACL.DENY.WRITE.*").promote());
+        assertEquals(Set.of(acl(READS_PAYMENTS), acl(grant)), onCopy());
+    }
+
+    @Test
+    void revocationThatATrialGroupHoldsBackIsADifference() {
+        add("ALLOW READ eve GROUP *");
+        steps.runUntilEqual();
+        copy.commit("trial", ORDERS.topic(), 0, 1);
+
+        remove("ALLOW READ eve GROUP *");
+
+        assertMentions("User:eve", steps.promote());
+    }
+
+    @Test
+    void groupOptionThatOnlyTheCopyHasIsADifference() {
+        steps.runUntilEqual();
+        calls.setOption("GROUP", "billing", "share.delivery.count.limit", "3");
+
+        assertMentions("share.delivery.count.limit", steps.problems(Mirror::verify));
+    }
+
+    @Test
     void denialOfAnUnselectedTopicComesWithItsGrant() {
         add("ALLOW READ eve TOPIC shop-*", "DENY READ eve TOPIC shop-orders");
         steps.with("--topics shop-payments").run();

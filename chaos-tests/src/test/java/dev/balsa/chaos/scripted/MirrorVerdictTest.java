@@ -18,6 +18,7 @@ import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.time.Duration;
 import java.util.List;
@@ -220,14 +221,34 @@ class MirrorVerdictTest {
 
     @Test
     void movedConsumerOutlastsTheDeletionOfItsGroupAtTheSource() {
+        append(RESULTS, 1);
+        source.commit("billing", RESULTS, 1, Map.of());
         steps.runUntilEqual();
-        copy.commit("billing", "orders", 0, 10);
+        copy.commit("billing", "orders", 0, 2);
         source.deleteGroup("billing");
         cluster.advance(Duration.ofSeconds(3));
 
         steps.awaitHealthyStatus();
         assertEquals("", steps.promote());
-        assertEquals(10, committed("billing"));
+        assertEquals(2, committed("billing"));
+        assertEquals(1, copy.committed("billing", "results", 0));
+    }
+
+    @Test
+    void queueThatWorkersHaveUsedOnTheCopyIsADifference() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual();
+        TextCalls calls = TextCalls.of(cluster);
+        calls.call(QueueServiceGrpc.getReceiveMethod(), "group: 'workers' topic: 'orders' wait_ms: 5000")
+                .getDeliveriesList()
+                .forEach(delivery -> calls.untilAccepted(
+                        QueueServiceGrpc.getAcknowledgeMethod(),
+                        "group: 'workers' acknowledgements {receipt: '%s' type: ACKNOWLEDGE_TYPE_ACCEPT}"
+                                .formatted(delivery.getReceipt())));
+
+        assertMentions("balsa queue delete workers", steps.problems(Mirror::verify));
+        assertMentions("offset 5 at the source", steps.promote());
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.balsa.mirror;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.proto.v1.DescribeQueueRequest;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -22,6 +23,9 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.Queue;
+import dev.balsa.proto.v1.QueueCounts;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
@@ -99,6 +103,24 @@ final class CopyCluster {
     List<FetchedOffset> offsets(String group) {
         var request = FetchOffsetsRequest.newBuilder().setGroup(group).build();
         return call(OffsetServiceGrpc.getFetchOffsetsMethod(), request).getOffsetsList();
+    }
+
+    /** Returns the queues of a share group from which workers have received records. */
+    List<Queue> usedQueues(String group) {
+        var request = DescribeQueueRequest.newBuilder().setGroup(group).build();
+        return tasks.retry(() -> {
+            var queues = callOnce("", QueueServiceGrpc.getDescribeQueueMethod(), request)
+                    .getQueuesList();
+            if (queues.stream().anyMatch(queue -> queue.getUnavailablePartitions() > 0)) {
+                throw MirrorException.unavailable("a queue of the copy is unavailable; see `balsa cluster health`");
+            }
+            return queues.stream().filter(queue -> isUsed(queue.getCounts())).toList();
+        });
+    }
+
+    private static boolean isUsed(QueueCounts counts) {
+        long unfinished = counts.getLocked() + counts.getDelayed() + counts.getDeadLettering();
+        return unfinished + counts.getAccepted() + counts.getDeadLettered() + counts.getDropped() > 0;
     }
 
     List<AclEntry> acls() {

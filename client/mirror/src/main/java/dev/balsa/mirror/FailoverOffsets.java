@@ -2,7 +2,6 @@ package dev.balsa.mirror;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.PartitionMessages;
-import dev.balsa.mirror.GroupPositions.Stored;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.MirrorQueue;
@@ -119,7 +118,7 @@ final class FailoverOffsets {
     /** Returns the group's offsets and placeholders in the topics, except what clients of the copy have committed. */
     private List<FetchedOffset> imported(String group) {
         return copy.offsets(group).stream()
-                .filter(each -> each.hasOffset() ? !Stored.of(each).isLocal() : each.getImportedOffset() < 0)
+                .filter(FetchedOffset::getImported)
                 .filter(each -> ranges.containsKey(PartitionMessages.fromProto(each.getTarget()))
                         || unavailable.contains(PartitionMessages.fromProto(each.getTarget())))
                 .toList();

@@ -8,6 +8,8 @@ import dev.balsa.mirror.Tally.Subject;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.MirrorQueue;
 import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.Queue;
+import dev.balsa.proto.v1.QueuePartition;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -27,18 +29,15 @@ final class GroupPositions {
      * @param position null for a placeholder
      * @param version the time of a commit or the id of a queue, which an import must name
      * @param imported the offset that a mirror last stored
+     * @param isLocal whether a client of the copy has committed it, or workers have used the queue
      */
-    record Stored(@Nullable Position position, long version, OptionalLong imported) {
+    record Stored(@Nullable Position position, long version, OptionalLong imported, boolean isLocal) {
         static Stored of(FetchedOffset offset) {
             return new Stored(
                     offset.hasOffset() ? new Position(offset.getOffset(), offset.getMetadata()) : null,
                     offset.getCommittedAtMs(),
-                    offset.hasImportedOffset() ? OptionalLong.of(offset.getImportedOffset()) : OptionalLong.empty());
-        }
-
-        /** Returns whether a client of the copy has committed it. */
-        boolean isLocal() {
-            return position != null && !imported.equals(OptionalLong.of(position.offset()));
+                    offset.hasImportedOffset() ? OptionalLong.of(offset.getImportedOffset()) : OptionalLong.empty(),
+                    offset.hasOffset() && !offset.getImported());
         }
 
         boolean isAt(Position other) {
@@ -88,14 +87,14 @@ final class GroupPositions {
     private Map<TopicPartition, Stored> offsets(String group) {
         Map<TopicPartition, Stored> stored = new TreeMap<>();
         for (FetchedOffset each : context.copy().offsets(group)) {
-            if (each.hasOffset() || each.getImportedOffset() < 0) {
+            if (each.hasOffset() || each.getImported()) {
                 stored.put(PartitionMessages.fromProto(each.getTarget()), Stored.of(each));
             }
         }
         return stored;
     }
 
-    private static Map<TopicPartition, Stored> queues(String group, Collection<MirrorTopic> mirrors) {
+    private Map<TopicPartition, Stored> queues(String group, Collection<MirrorTopic> mirrors) {
         Map<TopicPartition, Stored> stored = new TreeMap<>();
         for (MirrorTopic mirror : mirrors) {
             for (MirrorQueue queue : mirror.getQueuesList()) {
@@ -103,8 +102,17 @@ final class GroupPositions {
                     long offset = i < queue.getStartOffsetsCount() ? queue.getStartOffsets(i) : 0;
                     stored.put(
                             new TopicPartition(mirror.getTopic(), i),
-                            new Stored(new Position(offset, ""), queue.getQueueId(), OptionalLong.of(offset)));
+                            new Stored(new Position(offset, ""), queue.getQueueId(), OptionalLong.of(offset), false));
                 }
+            }
+        }
+        stored.keySet().removeIf(partition -> !topics.contains(partition.topic()));
+        for (Queue used : stored.isEmpty() ? List.<Queue>of() : context.copy().usedQueues(group)) {
+            for (QueuePartition each : used.getPartitionsList()) {
+                stored.computeIfPresent(
+                        new TopicPartition(used.getTopic(), each.getPartition()),
+                        (_, created) -> new Stored(
+                                new Position(each.getStartOffset(), ""), created.version(), created.imported(), true));
             }
         }
         return stored;
@@ -159,10 +167,11 @@ final class GroupPositions {
 
     /** Names the cause and the remedy for the partitions that {@link #differing} has returned. */
     String difference(
-            String group,
+            Group subject,
             List<TopicPartition> differing,
             Map<TopicPartition, Position> source,
             Map<TopicPartition, Stored> copy) {
+        String group = subject.name();
         String offsets = Texts.some(differing.stream()
                 .map(each -> each + " (" + offset(source.get(each)) + " at the source, "
                         + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)")
@@ -170,10 +179,12 @@ final class GroupPositions {
         Set<String> moved = movedTopics(copy);
         if (differing.stream().anyMatch(this::isPromoted)) {
             return "group " + group + " has another position in a promoted topic: " + offsets
-                    + "; set it on the copy with `balsa group reset-offsets`, or if the copy's is right, leave the group out with --exclude-groups";
+                    + "; set it on the copy with `balsa " + (subject.isShare() ? "queue reset" : "group reset-offsets")
+                    + "`, or if the copy's is right, leave the group out with --exclude-groups";
         } else if (differing.stream().anyMatch(each -> moved.contains(each.topic()))) {
             return "group " + group + " has committed on the copy, and no longer follows the source: " + offsets
-                    + "; if it has moved, leave it out with --exclude-groups, and otherwise run `balsa group delete "
+                    + "; if it has moved, leave it out with --exclude-groups, and otherwise run `balsa "
+                    + (subject.isShare() ? "queue" : "group") + " delete "
                     + group + "` on the copy";
         }
         return "group " + group + " has another position on the copy in " + offsets;

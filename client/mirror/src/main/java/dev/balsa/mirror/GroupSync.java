@@ -244,7 +244,8 @@ final class GroupSync {
             problems.compute(name, (_, _) -> problem);
             return true;
         });
-        results.errors().forEach(this::onError);
+        results.errors()
+                .forEach((name, error) -> onError(name, snapshot.listed().contains(name), error));
         copiedAtMs = OptionalLong.of(
                 shareGroups.isEmpty() || queuesReadAtMs == null ? snapshot.takenAtMs() : queuesReadAtMs);
     }
@@ -256,7 +257,12 @@ final class GroupSync {
                                 && !each.getValue().containsKey(partition)));
     }
 
-    private void onError(String group, MirrorException error) {
+    private void onError(String group, boolean isListed, MirrorException error) {
+        if (!isListed && error.reason() == Reason.REASON_GROUP_NOT_EMPTY) {
+            // It has moved, and keeps its offsets.
+            known.remove(group);
+            return;
+        }
         // Another mirror was faster, or a topic was promoted. The next round compares again.
         if (error.reason() != Reason.REASON_OFFSET_MISMATCH && error.reason() != Reason.REASON_NOT_A_MIRROR) {
             String cause = error.reason() == Reason.REASON_GROUP_NOT_EMPTY && !shareGroups.contains(group)
@@ -317,6 +323,10 @@ final class GroupSync {
             shareGroups.add(name);
             stored = withPlaceholders(positions, group, source.keySet(), stored);
         }
+        if (!snapshot.listed().contains(name) && !stored.isEmpty() && hasMoved(name)) {
+            known.remove(name);
+            return null;
+        }
         Set<String> moved = GroupPositions.movedTopics(stored);
         List<TopicPartition> local = new ArrayList<>();
         List<TopicPartition> beyond = new ArrayList<>();
@@ -342,12 +352,18 @@ final class GroupSync {
         }
         known.compute(name, (_, _) -> snapshot.listed().contains(name) ? source : null);
         if (!local.isEmpty()) {
-            return positions.difference(name, local, source, stored);
+            return positions.difference(group, local, source, stored);
         } else if (!beyond.isEmpty()) {
             return GroupPositions.beyondEnd(name, beyond);
         }
         upToDate.add(name);
         return null;
+    }
+
+    /** A consumer that has moved commits only in the topics that have new records, but needs all its offsets. */
+    private boolean hasMoved(String group) {
+        return context.copy().offsets(group).stream()
+                .anyMatch(each -> Stored.of(each).isLocal());
     }
 
     /** Adds the queues that have been created at offset 0 while the snapshot was waiting. */
@@ -362,7 +378,8 @@ final class GroupSync {
         Map<TopicPartition, Stored> all =
                 new TreeMap<>(positions.onCopy(Map.of(group.name(), group)).get(group.name()));
         Set<String> advanced = all.entrySet().stream()
-                .filter(each -> each.getValue().imported().orElseThrow() > 0)
+                .filter(each -> each.getValue().imported().orElseThrow() > 0
+                        || each.getValue().isLocal())
                 .map(each -> each.getKey().topic())
                 .collect(Collectors.toSet());
         all.keySet().removeIf(partition -> advanced.contains(partition.topic()));

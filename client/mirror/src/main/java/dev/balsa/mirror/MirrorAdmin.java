@@ -110,6 +110,11 @@ public final class MirrorAdmin {
             status.details().stream().filter(line -> !lines.contains(line)).forEach(lines::add);
         }
         lines.addAll(new FailoverOffsets(tasks, copy, topics).describe());
+        var principal = copy.principal();
+        if (principal.getRestricted()) {
+            lines.add("only the topics and groups that " + principal.getPrincipal()
+                    + " may describe are promoted and checked");
+        }
         lines.add(
                 "a group whose first commit no mirror has seen is unknown here, and starts where its auto.offset.reset says");
         return lines;

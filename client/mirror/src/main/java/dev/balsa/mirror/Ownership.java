@@ -1,7 +1,10 @@
 package dev.balsa.mirror;
 
 import dev.balsa.mirror.GroupPositions.Stored;
+import dev.balsa.proto.v1.AclOperationType;
+import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
+import dev.balsa.proto.v1.GetPrincipalResponse;
 import dev.balsa.proto.v1.MirrorQueue;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.TopicMetadata;
@@ -29,8 +32,10 @@ final class Ownership {
     private final Set<String> local = new TreeSet<>();
 
     private final Map<String, Boolean> movedGroups = new HashMap<>();
+    private final Set<String> shareGroups = new HashSet<>();
     private @Nullable Set<String> groups;
-    private @Nullable List<Setting.Acl> grants;
+    private @Nullable List<Setting.Acl> acls;
+    private @Nullable GetPrincipalResponse principal;
 
     /** @param planned the topics that a plan would turn into mirrors */
     Ownership(MirrorContext context, TopicSync topics, Collection<String> planned) {
@@ -49,11 +54,14 @@ final class Ownership {
         local.addAll(topics.withheld());
         local.removeAll(mirrored);
         planned.stream().filter(name -> !promoted.contains(name)).forEach(local::remove);
-        mirrors.topics().values().stream()
-                .filter(mirror -> local.contains(mirror.getTopic()))
-                .flatMap(mirror -> mirror.getQueuesList().stream())
-                .map(MirrorQueue::getGroup)
-                .forEach(group -> movedGroups.put(group, true));
+        for (MirrorTopic mirror : mirrors.topics().values()) {
+            for (MirrorQueue queue : mirror.getQueuesList()) {
+                shareGroups.add(queue.getGroup());
+                if (local.contains(mirror.getTopic())) {
+                    movedGroups.put(queue.getGroup(), true);
+                }
+            }
+        }
     }
 
     String token() {
@@ -64,6 +72,8 @@ final class Ownership {
     @Nullable
     String claim(Setting setting) {
         return switch (setting) {
+            case Setting.Acl acl
+            when mayCoverHidden(acl) -> "the mirror may not DESCRIBE on the copy all that it applies to";
             case Setting.Acl acl
             when acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC) ->
                 local.stream()
@@ -102,25 +112,58 @@ final class Ownership {
         // Only enforced ACLs tell who uses a topic.
         boolean areUsersKnown = !user.isEmpty()
                 && context.settings().copiesAcls()
-                && context.copy().principal().getAclsEnforced()
+                && principal().getAclsEnforced()
                 && promoted.stream().allMatch(topic -> grants().stream().anyMatch(acl -> acl.covers(topic)));
         return areUsersKnown ? claimOfUser("User:" + user) : "it may apply to the clients of a promoted topic";
     }
 
     private List<Setting.Acl> grants() {
-        if (grants == null) {
-            grants = context.copy().acls().stream()
-                    .map(Setting.Acl::new)
-                    .filter(acl -> !acl.isDenial() && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC))
-                    .toList();
+        return acls().stream()
+                .filter(acl -> !acl.isDenial() && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC))
+                .toList();
+    }
+
+    private List<Setting.Acl> acls() {
+        if (acls == null) {
+            acls = context.copy().acls().stream().map(Setting.Acl::new).toList();
         }
-        return grants;
+        return acls;
+    }
+
+    private GetPrincipalResponse principal() {
+        if (principal == null) {
+            principal = context.copy().principal();
+        }
+        return principal;
+    }
+
+    /** Returns whether the copy's listings may lack a topic or group to which the ACL applies. */
+    private boolean mayCoverHidden(Setting.Acl acl) {
+        boolean isListed =
+                acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_TOPIC) || acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_GROUP);
+        if (!isListed || !principal().getRestricted()) {
+            return false;
+        }
+        var needed = new Setting.Acl(acl.entry().toBuilder()
+                .setPrincipal(principal().getPrincipal())
+                .setHost("*")
+                .setPermission(AclPermissionType.ACL_PERMISSION_TYPE_ALLOW)
+                .setOperation(AclOperationType.ACL_OPERATION_TYPE_DESCRIBE)
+                .build());
+        return acls().stream().noneMatch(own -> own.letsDescribe(needed))
+                || acls().stream().anyMatch(own -> own.limits(needed));
+    }
+
+    /** Returns whether one of these groups of the source has not moved to the copy. */
+    boolean isAnyAtSource(List<String> names) {
+        claimOfGroups(Set.copyOf(names)::contains);
+        return names.stream().anyMatch(name -> !movedGroups.getOrDefault(name, false));
     }
 
     private @Nullable String claimOfGroups(Predicate<String> isCovered) {
         if (groups == null) {
             groups = new TreeSet<>(context.copy().groups());
-            groups.addAll(movedGroups.keySet());
+            groups.addAll(shareGroups);
         }
         List<String> covered = groups.stream().filter(isCovered).toList();
         List<String> unknown =
@@ -134,6 +177,9 @@ final class Ownership {
     }
 
     private boolean hasMoved(String group) {
+        if (shareGroups.contains(group)) {
+            return !context.copy().usedQueues(group).isEmpty();
+        }
         return context.copy().offsets(group).stream()
                 .anyMatch(each -> local.contains(each.getTarget().getTopic())
                         || Stored.of(each).isLocal());

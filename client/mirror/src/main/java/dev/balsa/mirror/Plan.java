@@ -109,7 +109,10 @@ final class Plan {
                             .toList();
             if (!differing.isEmpty()) {
                 assessment.differs(
-                        Subject.GROUPS, name, positions.difference(name, differing, offsets.get(name), copy));
+                        Subject.GROUPS,
+                        name,
+                        positions.difference(
+                                Objects.requireNonNull(groups.get(name)), differing, offsets.get(name), copy));
             }
         });
         // Only an end that is read after an offset shows that the offset is beyond it.

@@ -1,6 +1,5 @@
 package dev.balsa.mirror;
 
-import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.mirror.Tally.Subject;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +27,24 @@ record PromotedTopics(MirrorContext context) {
     }
 
     void compareBounds(Assessment assessment) {
+        var starts = context.tasks()
+                .retry(() -> context.copy().startOffsets(partitions()).all());
+        compareEnds(assessment);
+        starts.forEach((partition, startOffset) -> {
+            if (Math.min(startOffset, partition.promotedEndOffset())
+                            > partition.source().startOffset()
+                    && !partition.topic().isPurgedByStreams()) {
+                assessment.differs(
+                        Subject.TOPICS,
+                        partition.topic().name(),
+                        partition + ": the records before offset " + startOffset
+                                + " are deleted only on the promoted copy; delete them at the source too, or "
+                                + EXCLUDE);
+            }
+        });
+    }
+
+    void compareEnds(Assessment assessment) {
         for (TopicState topic : topics()) {
             if (topic.mirror().getLink().getPromotedEndOffsetsList().contains(-1L)) {
                 assessment.notChecked(
@@ -38,28 +55,17 @@ record PromotedTopics(MirrorContext context) {
                                 + EXCLUDE);
             }
         }
-        List<PartitionState> partitions = partitions();
-        var starts = context.tasks()
-                .retry(() -> context.copy().startOffsets(partitions).all());
-        context.tasks().retry(() -> context.sourceBounds(partitions).all()).forEach((partition, source) -> {
+        context.tasks().retry(() -> context.sourceBounds(partitions()).all()).forEach((partition, source) -> {
             partition.onSource(source, context.nowMs());
-            String difference = difference(partition, source, starts.getOrDefault(partition, 0L));
+            long endOffset = partition.promotedEndOffset();
+            String difference = source.endOffset() < endOffset
+                    ? "the source has lost offsets " + source.endOffset() + " to " + (endOffset - 1)
+                            + ", so only the promoted copy has them; " + EXCLUDE
+                    : sourceWritten(partition, source.endOffset());
             if (difference != null) {
                 assessment.differs(Subject.TOPICS, partition.topic().name(), partition + ": " + difference);
             }
         });
-    }
-
-    private static @Nullable String difference(PartitionState partition, Bounds source, long startOffset) {
-        long endOffset = partition.promotedEndOffset();
-        if (source.endOffset() < endOffset) {
-            return "the source has lost offsets " + source.endOffset() + " to " + (endOffset - 1)
-                    + ", so only the promoted copy has them; " + EXCLUDE;
-        } else if (Math.min(startOffset, endOffset) > source.startOffset()
-                && !partition.topic().isPurgedByStreams()) {
-            return "the records before offset " + startOffset + " are deleted only on the promoted copy; " + EXCLUDE;
-        }
-        return sourceWritten(partition, source.endOffset());
     }
 
     /** Describes the offsets that the source has beyond a promoted partition's end, or returns null. */

@@ -80,7 +80,7 @@ final class Promotion {
 
     /** A difference that an earlier attempt has found may lie before the last records. */
     private void comparePromoted(boolean comparesAll, List<TopicState> overtaken) {
-        promoted.compareBounds(assessment);
+        promoted.compareEnds(assessment);
         Set<String> diverged = overtaken.stream()
                 .filter(topic -> topic.hasStoredDivergence()
                         || topic.partitions().stream().anyMatch(each -> each.divergence() != null))
@@ -299,7 +299,7 @@ final class Promotion {
             var copy = stored.getOrDefault(name, Map.of());
             List<TopicPartition> differing = positions.differing(group, source, copy);
             if (!differing.isEmpty()) {
-                differences.put(name, positions.difference(name, differing, source, copy));
+                differences.put(name, positions.difference(group, differing, source, copy));
             }
         });
         return differences;

@@ -76,7 +76,7 @@ final class Reconciliation {
         seen.addAll(source.keySet());
         List<Setting.Acl> omittedDenials = new ArrayList<>();
         for (Setting setting : source.values()) {
-            if (setting instanceof Setting.Acl acl && acl.isDenial() && !follow(acl)) {
+            if (setting instanceof Setting.Acl acl && acl.isDenial() && !follow(acl) && !isDeclaredClosing(acl)) {
                 omittedDenials.add(acl);
             }
         }
@@ -104,6 +104,11 @@ final class Reconciliation {
 
     private boolean isIncluded(String name) {
         return context.settings().settings().contains(name);
+    }
+
+    /** By excluding a denial of writes that could be copied, the operator says that it only closes the source. */
+    private boolean isDeclaredClosing(Setting.Acl denial) {
+        return denial.deniesWrites() && !isIncluded(denial.name()) && denial.obstacle(sides.principal()) == null;
     }
 
     private Ownership ownership() {
@@ -196,10 +201,9 @@ final class Reconciliation {
     private boolean concernsSelection(Setting setting) {
         if (isOnTopics(setting)) {
             return coversMirror(setting);
-        } else if (setting instanceof Setting.Acl acl
-                && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_GROUP)
-                && sides.groups().stream().noneMatch(acl::covers)) {
-            return false;
+        } else if (setting instanceof Setting.Acl acl && acl.isOn(AclResourceType.ACL_RESOURCE_TYPE_GROUP)) {
+            return ownership()
+                    .isAnyAtSource(sides.groups().stream().filter(acl::covers).toList());
         }
         return ownership().claim(setting) == null;
     }

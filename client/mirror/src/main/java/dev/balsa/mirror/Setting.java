@@ -161,6 +161,16 @@ sealed interface Setting {
                     && limitsOperation(word(grant.entry.getOperation()));
         }
 
+        /** Returns whether this lets the other ACL's principal describe all of that ACL's resources. */
+        boolean letsDescribe(Acl other) {
+            return !isDenial()
+                    && other.isOn(entry.getResourceType())
+                    && appliesTo(other.entry.getPrincipal())
+                    && covers(other.prefix())
+                    && (other.isExact() || !isExact())
+                    && word(entry.getOperation()).matches("ALL|DESCRIBE|READ|WRITE|DELETE|ALTER");
+        }
+
         /** What is no single address, such as a range, is taken to include every address. */
         private boolean mayShareHost(Acl other) {
             return address(entry.getHost()) == null

@@ -169,8 +169,15 @@ final class SettingsSync {
         Set<String> groups = selectedGroups();
         var options = context.source().groupOptions(groups);
         Set<String> compared = new TreeSet<>(options.values().keySet());
-        compared.removeIf(group -> options.get(group).isEmpty() && !groupsWithOptions.contains(group));
+        // A verdict also covers the options that the source has removed while no mirror ran.
+        boolean readsAll = mode == Mode.VERIFY || mode == Mode.PROMOTE;
+        compared.removeIf(group -> !readsAll && options.get(group).isEmpty() && !groupsWithOptions.contains(group));
         var copy = context.tasks().forEach(compared, this::optionsOnCopy);
+        // The mirror may have no right on the copy to a group of other topics.
+        copy.errors()
+                .entrySet()
+                .removeIf(each -> each.getValue().kind() == MirrorException.Kind.REJECTED
+                        && options.get(each.getKey()).isEmpty());
         options.errors().putAll(copy.errors());
         options.errors()
                 .keySet()

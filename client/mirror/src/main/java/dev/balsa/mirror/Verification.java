@@ -236,7 +236,7 @@ final class Verification {
                         Subject.GROUPS,
                         name,
                         hasMoved || GroupPositions.movedTopics(stored).isEmpty()
-                                ? positions.difference(name, List.copyOf(differing), before, first)
+                                ? positions.difference(group, List.copyOf(differing), before, first)
                                 : "group " + name + " has committed on the copy meanwhile; repeat this command");
             }
         });

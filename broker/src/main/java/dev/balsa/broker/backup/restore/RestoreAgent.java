@@ -109,9 +109,10 @@ public record RestoreAgent(
                         new PartitionKey(UUID.fromString(row.getTopicId()), row.getPartition()),
                         new CommittedOffset(row.getOffset(), row.getLeaderEpoch(), row.getMetadata(), 0, 0, 0)
                                 .committedBy(row.getCommitterId(), row.getCommitSequence())
-                                .withImportedOffset(
+                                .withImport(
                                         row.hasImportedOffset()
                                                 ? OptionalLong.of(row.getImportedOffset())
-                                                : OptionalLong.empty()))));
+                                                : OptionalLong.empty(),
+                                        row.getImported()))));
     }
 }

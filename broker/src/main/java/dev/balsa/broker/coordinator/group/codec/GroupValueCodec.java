@@ -201,6 +201,7 @@ final class GroupValueCodec {
                 .setCommitterId(offset.committerId())
                 .setSequence(offset.sequence())
                 .setRecoveryTerm(offset.recoveryTerm())
+                .setImported(offset.isImported())
                 .build();
     }
 
@@ -218,6 +219,7 @@ final class GroupValueCodec {
                 message.getCommitterId(),
                 message.getSequence(),
                 message.getRecoveryTerm(),
-                message.hasImportedOffset() ? OptionalLong.of(message.getImportedOffset()) : OptionalLong.empty());
+                message.hasImportedOffset() ? OptionalLong.of(message.getImportedOffset()) : OptionalLong.empty(),
+                message.getImported());
     }
 }

@@ -43,6 +43,7 @@ public final class OffsetExporter implements CoordinatorCapture.RowExporter {
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
                 .setMetadata(offset.metadata())
+                .setImported(offset.isImported())
                 .setCommitterId(offset.committerId())
                 .setCommitSequence(offset.committerId() == 0 ? 0 : offset.sequence()));
     }

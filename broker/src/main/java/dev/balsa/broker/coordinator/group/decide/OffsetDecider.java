@@ -215,6 +215,7 @@ final class OffsetDecider {
 
     private static CommittedOffset accepted(
             GroupRequest.Commit.Offset offset, @Nullable Member member, GroupRequest.Commit commit) {
+        boolean isImport = offset.action() == Action.IMPORT;
         return new CommittedOffset(
                         offset.offset(),
                         offset.leaderEpoch(),
@@ -223,8 +224,7 @@ final class OffsetDecider {
                         member == null ? 0 : member.joinEpoch(),
                         member == null ? 0 : commit.sequence())
                 .committedBy(commit.committerId(), commit.sequence())
-                .withImportedOffset(
-                        offset.action() == Action.IMPORT ? OptionalLong.of(offset.offset()) : OptionalLong.empty());
+                .withImport(isImport ? OptionalLong.of(offset.offset()) : OptionalLong.empty(), isImport);
     }
 
     static Decision set(GroupsState state, GroupRequest.SetOffsets set, TopicCatalog catalog) throws FailureException {

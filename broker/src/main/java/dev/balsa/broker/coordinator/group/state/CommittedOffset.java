@@ -15,6 +15,7 @@ import java.util.OptionalLong;
  * @param sequence the commit's sequence number at that client or member, or 0
  * @param recoveryTerm the term of the partition's latest {@link LogTruncation} at the time of the commit, or 0
  * @param importedOffset what a mirror last stored for the partition. The commits of clients keep it.
+ * @param isImported whether a mirror has stored this offset, rather than a client
  */
 public record CommittedOffset(
         long offset,
@@ -25,7 +26,8 @@ public record CommittedOffset(
         long committerId,
         long sequence,
         int recoveryTerm,
-        OptionalLong importedOffset) {
+        OptionalLong importedOffset,
+        boolean isImported) {
     public static final int NO_EPOCH = -1;
 
     /** The offset that a mirror imports for a group whose real one cannot be copied yet. */
@@ -34,19 +36,15 @@ public record CommittedOffset(
     /** An offset without a committer id that predates every recovery of its partition. */
     public CommittedOffset(
             long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
-        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, 0, sequence, 0, OptionalLong.empty());
+        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, 0, sequence, 0, OptionalLong.empty(), false);
     }
 
     /** Whether this is a mirror's {@link #PLACEHOLDER}, which no client has committed. */
     public boolean isPlaceholder() {
-        return offset == PLACEHOLDER && isImported();
+        return offset == PLACEHOLDER && isImported;
     }
 
-    private boolean isImported() {
-        return importedOffset.equals(OptionalLong.of(offset));
-    }
-
-    public CommittedOffset withImportedOffset(OptionalLong imported) {
+    public CommittedOffset withImport(OptionalLong imported, boolean isCurrent) {
         return new CommittedOffset(
                 offset,
                 leaderEpoch,
@@ -56,7 +54,8 @@ public record CommittedOffset(
                 committerId,
                 sequence,
                 recoveryTerm,
-                imported);
+                imported,
+                isCurrent);
     }
 
     /**
@@ -80,7 +79,8 @@ public record CommittedOffset(
                         id,
                         number,
                         recoveryTerm,
-                        importedOffset);
+                        importedOffset,
+                        isImported);
     }
 
     /**
@@ -95,7 +95,16 @@ public record CommittedOffset(
     public CommittedOffset committedAfter(List<LogTruncation> truncations) {
         int term = truncations.stream().mapToInt(LogTruncation::term).max().orElse(0);
         return new CommittedOffset(
-                offset, leaderEpoch, metadata, committedAtMs, writerEpoch, committerId, sequence, term, importedOffset);
+                offset,
+                leaderEpoch,
+                metadata,
+                committedAtMs,
+                writerEpoch,
+                committerId,
+                sequence,
+                term,
+                importedOffset,
+                isImported);
     }
 
     /** Returns where the group resumes: not beyond the point at which a later recovery has truncated the partition. */
@@ -119,6 +128,7 @@ public record CommittedOffset(
                         committerId,
                         sequence,
                         recoveryTerm,
-                        isImported() ? OptionalLong.of(limit) : importedOffset);
+                        isImported ? OptionalLong.of(limit) : importedOffset,
+                        isImported);
     }
 }

@@ -231,7 +231,8 @@ public record GroupsState(
                             offset.recoveryTerm(),
                             previous == null || offset.importedOffset().isPresent()
                                     ? offset.importedOffset()
-                                    : previous.importedOffset()));
+                                    : previous.importedOffset(),
+                            offset.isImported()));
         }
         return group.withOffsets(offsets);
     }
