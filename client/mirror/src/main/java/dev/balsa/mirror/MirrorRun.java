@@ -112,6 +112,13 @@ final class MirrorRun {
                                 name,
                                 "topic " + name
                                         + " was promoted and then deleted on the copy; restart the mirror to copy it again, or delete it at the source"));
+        // Nothing copies a topic that the source has created under the name of a promoted one.
+        context.topics().values().stream()
+                .filter(topic -> topic.isPromoted()
+                        && topic.lossCause() != null
+                        && topics.selected().contains(topic.name()))
+                .forEach(topic -> assessment.differs(
+                        Subject.TOPICS, topic.name(), "topic " + topic.name() + ": " + topic.lossCause()));
         context.allPartitions().stream()
                 .filter(each -> !each.topic().isPromoted()
                         && each.report(context.nowMs()).getState() == MirrorState.MIRROR_STATE_STOPPED)

@@ -110,6 +110,7 @@ final class Reporter {
         boolean hasMirrors = !context.activeTopics().isEmpty();
         List<MirrorReport> reports = context.topics().values().stream()
                 .filter(topic -> !topic.isPromoted()
+                        || topic.lossCause() != null
                         || topic.partitions().stream()
                                 .anyMatch(each -> each.source().endOffset() >= 0))
                 .map(topic -> report(topic, topic.isPromoted() != hasMirrors ? warning : ""))
