@@ -123,7 +123,7 @@ class MirrorVerdictTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"records", "offsets", "new group", "members", "partition", "recreated", "deleted on copy"})
+    @ValueSource(strings = {"records", "offsets", "new group", "members", "partition", "option", "recreated", "deleted on copy"})
     void promotionIsNotRepeatedOnceTheSidesDiffer(String change) {
         steps.runUntilEqual().process().kill();
         assertEquals("", steps.promote());
@@ -137,6 +137,7 @@ class MirrorVerdictTest {
             case "new group" -> commit("other", 3);
             case "members" -> source.group("billing").assignedTopics().add("orders");
             case "partition" -> source.topic("orders").logs().add(source.log(RESULTS));
+            case "option" -> source.topic("orders").options().put("retention.ms", "1000");
             case "recreated" -> source.createTopic("orders", 1, Map.of());
             default ->
                 TextCalls.of(cluster)
@@ -202,6 +203,9 @@ class MirrorVerdictTest {
         assertMentions("reslts", misspelled.tryForcePromotion());
         assertFalse(misspelled.status().stream().allMatch(TopicStatus::isHealthy));
         assertMentions("biling", steps.with("--groups biling").promote());
+steps.close();
+steps.with("--groups biling").run();
+steps.awaitHealth("MIRROR_INCOMPLETE", "biling");
     }
 
     @Test

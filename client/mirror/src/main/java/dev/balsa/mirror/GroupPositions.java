@@ -172,13 +172,13 @@ final class GroupPositions {
             Map<TopicPartition, Position> source,
             Map<TopicPartition, Stored> copy) {
         String group = subject.name();
-        String offsets = Texts.some(differing.stream()
+        List<String> pairs = differing.stream()
                 .map(each -> each + " (" + offset(source.get(each)) + " at the source, "
-                        + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)")
-                .toList());
+                        + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)").toList();
+String offsets = Texts.some(pairs);
         Set<String> moved = movedTopics(copy);
         if (differing.stream().anyMatch(this::isPromoted)) {
-            return "group " + group + " has another position in a promoted topic: " + offsets
+            return "group " + group + " has another position in a promoted topic: " + String.join(", ", pairs)
                     + "; set it on the copy with `balsa " + (subject.isShare() ? "queue reset" : "group reset-offsets")
                     + "`, or if the copy's is right, leave the group out with --exclude-groups";
         } else if (differing.stream().anyMatch(each -> moved.contains(each.topic()))) {

@@ -356,7 +356,10 @@ final class GroupSync {
         } else if (!beyond.isEmpty()) {
             return GroupPositions.beyondEnd(name, beyond);
         }
-        upToDate.add(name);
+        // A group that has moved follows the source again as soon as it is deleted on the copy.
+        if (moved.isEmpty()) {
+            upToDate.add(name);
+        }
         return null;
     }
 

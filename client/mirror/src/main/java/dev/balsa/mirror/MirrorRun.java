@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts the tasks of {@code balsa mirror run}, follows the topics, and decides when the process must end. */
 final class MirrorRun {
+    private static final int ROUNDS_PER_SELECTION_CHECK = 5;
+
     private final MirrorContext context;
     private final TopicSync topics;
     private final BatchWriter writer;
@@ -19,6 +21,7 @@ final class MirrorRun {
     private Set<String> notes = Set.of();
     private List<String> settingNotes = List.of();
     private @Nullable Long deniedAtMs;
+    private int rounds;
 
     /** The source's cluster id, from the moment that the plan is accepted and copying begins. */
     private @Nullable String clusterId;
@@ -76,6 +79,9 @@ final class MirrorRun {
                 Stream.concat(topics.unmirrored().stream(), topics.mirrored().stream())
                         .toList(),
                 false);
+        if (rounds++ % ROUNDS_PER_SELECTION_CHECK == 0) {
+            checkSelection();
+        }
         if (isFirst) {
             // Until now, the topics would not have counted as the mirror's.
             startSyncing(topics.clusterId());
@@ -96,6 +102,17 @@ final class MirrorRun {
                 && partitions.stream()
                         .allMatch(each -> each.report(context.nowMs()).getState() == MirrorState.MIRROR_STATE_STOPPED);
         return areAllStopped ? rejected(reporter.causes(MirrorState.MIRROR_STATE_STOPPED)) : null;
+    }
+
+    private void checkSelection() {
+        var assessment = new Assessment();
+        try {
+            new SelectionCheck(context, topics).checkPatterns(assessment);
+            reporter.warnAtOnce("selection", assessment.problems());
+        } catch (MirrorException e) {
+            reporter.warn("selection", List.of("the selection is not checked: " + e.getMessage()));
+            rounds = 0;
+        }
     }
 
     private Assessment assess(Lookup<String, TopicSync.Update> updates) {

@@ -30,6 +30,13 @@ record PromotedTopics(MirrorContext context) {
         var starts = context.tasks()
                 .retry(() -> context.copy().startOffsets(partitions()).all());
         compareEnds(assessment);
+        for (TopicState topic : topics()) {
+            if (!topic.outdatedOptions().isEmpty()) {
+                assessment.differs(Subject.TOPICS, topic.name(), "topic " + topic.name() + ": the source has changed "
+                        + String.join(", ", topic.outdatedOptions())
+                        + " since the promotion; do the same with `balsa topic alter`, or " + EXCLUDE);
+            }
+        }
         starts.forEach((partition, startOffset) -> {
             if (Math.min(startOffset, partition.promotedEndOffset())
                             > partition.source().startOffset()

@@ -63,6 +63,11 @@ final class Reporter {
                         texts.isEmpty() ? null : new Warnings(texts, old == null ? context.nowMs() : old.sinceMs()));
     }
 
+    /** Like {@link #warn}, for causes that do not pass by themselves. */
+    void warnAtOnce(String activity, List<String> texts) {
+        warnings.compute(activity, (_, _) -> texts.isEmpty() ? null : new Warnings(texts, context.nowMs() - 2 * context.intervalMs()));
+    }
+
     private List<String> lastingWarnings() {
         return warnings.values().stream()
                 .filter(each -> context.nowMs() - each.sinceMs() >= 2 * context.intervalMs())

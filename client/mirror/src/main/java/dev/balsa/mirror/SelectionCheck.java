@@ -19,13 +19,19 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
                 assessment.differs(Subject.TOPICS, topic.name(), "topic " + topic.name() + ": " + topic.lossCause());
             }
         }
-        Set<Subject> hidden = context.tasks().retry(context.source()::hiddenSubjects);
+        context.tasks().retryRun(() -> checkPatterns(assessment));
+    }
+
+    /** Fails for a pattern that matches nothing, and for a selection of all that the source may limit. */
+    void checkPatterns(Assessment assessment) {
+        boolean namesAll = !context.settings().topics().included().isEmpty() && !context.settings().groups().included().isEmpty();
+        Set<Subject> hidden = namesAll ? Set.of() : context.source().hiddenSubjects();
         List<String> topicNames = Stream.concat(topics.sourceNames().stream(), context.topics().keySet().stream())
                 .toList();
         check(Subject.TOPICS, context.settings().topics(), topicNames, hidden, assessment);
         Selection groups = context.settings().groups();
         List<Group> listed =
-                groups.included().isEmpty() ? List.of() : context.tasks().retry(context.source()::groups);
+                groups.included().isEmpty() ? List.of() : context.source().groups();
         check(Subject.GROUPS, groups, listed.stream().map(Group::name).toList(), hidden, assessment);
     }
 

@@ -1,5 +1,7 @@
 package dev.balsa.mirror;
 
+import java.math.BigDecimal;
+import java.util.Locale;
 import dev.balsa.mirror.Source.Option;
 import java.util.Comparator;
 import java.util.List;
@@ -41,6 +43,19 @@ final class TopicOptions {
     /** Returns whether a rejection of the option changes what the topic keeps or accepts. */
     static boolean isEssential(String name) {
         return ALWAYS.contains(name) && !name.startsWith("segment.");
+    }
+
+    /** Ignores what brokers normalize: the order of a list, and the spelling of a number. */
+    static boolean areEqual(String first, String second) {
+        try {
+            return new BigDecimal(first).compareTo(new BigDecimal(second)) == 0;
+        } catch (NumberFormatException _) {
+            return items(first).equals(items(second));
+        }
+    }
+
+    private static Set<String> items(String list) {
+        return Set.copyOf(List.of(list.toLowerCase(Locale.ROOT).split(",", -1)));
     }
 
     /** Omits built-in defaults that do not matter, and throttles, which name the source's brokers. */

@@ -150,6 +150,17 @@ final class TopicState {
         sourceOptions = options;
     }
 
+    /** Returns the copied options that the source has changed since, to another value than the copy has. */
+    List<String> outdatedOptions() {
+        Map<String, String> copied = mirror.getLink().getCopiedConfigsMap();
+        return TopicOptions.wanted(sourceOptions).entrySet().stream()
+                .filter(each -> copied.containsKey(each.getKey())
+                        && !TopicOptions.areEqual(each.getValue(), copied.getOrDefault(each.getKey(), ""))
+                        && !TopicOptions.areEqual(each.getValue(), mirror.getConfigsOrDefault(each.getKey(), "")))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     /** Falls back on what was copied while the source's options are unknown. */
     String sourceOption(String name, String otherwise) {
         Option option = sourceOptions.get(name);
