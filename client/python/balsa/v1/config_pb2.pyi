@@ -70,7 +70,8 @@ class AlterConfigsRequest(_message.Message):
     validate_only: bool
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, type: ConfigResourceType | None = ..., name: str | None = ..., changes: _t.Iterable[OptionChange] | None = ..., replace: bool | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    promotions_token: str
+    def __init__(self, *, type: ConfigResourceType | None = ..., name: str | None = ..., changes: _t.Iterable[OptionChange] | None = ..., replace: bool | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., promotions_token: str | None = ...) -> None: ...
 
 class AlterConfigsResponse(_message.Message):
     def __init__(self) -> None: ...

@@ -14,6 +14,14 @@ MIRROR_STATE_WAITING: MirrorState
 MIRROR_STATE_STOPPED: MirrorState
 MIRROR_STATE_SOURCE_WRITTEN: MirrorState
 
+class MirrorSubject(int, metaclass=_enum.EnumTypeWrapper): ...
+MIRROR_SUBJECT_UNSPECIFIED: MirrorSubject
+MIRROR_SUBJECT_TOPICS: MirrorSubject
+MIRROR_SUBJECT_GROUPS: MirrorSubject
+MIRROR_SUBJECT_GROUP_OPTIONS: MirrorSubject
+MIRROR_SUBJECT_ACLS: MirrorSubject
+MIRROR_SUBJECT_QUOTAS: MirrorSubject
+
 class MirrorSource(_message.Message):
     cluster_id: str
     topic_id: str
@@ -26,7 +34,8 @@ class MirrorLink(_message.Message):
     promoted_at_ms: int
     promoted_end_offsets: _containers.RepeatedScalarFieldContainer[int]
     divergence: str
-    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ..., divergence: str | None = ...) -> None: ...
+    first_copy_end_offsets: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ...) -> None: ...
 
 class PutMirrorRequest(_message.Message):
     topic: str
@@ -40,7 +49,8 @@ class PutMirrorRequest(_message.Message):
     no_forward: bool
     cluster_id: str
     divergence: str
-    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., divergence: str | None = ...) -> None: ...
+    first_copy_end_offsets: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ...) -> None: ...
 
 class PutMirrorResponse(_message.Message):
     mirror: MirrorTopic
@@ -74,13 +84,25 @@ class ListMirrorsRequest(_message.Message):
 class ListMirrorsResponse(_message.Message):
     mirrors: _containers.RepeatedCompositeFieldContainer[MirrorTopic]
     next_page_token: str
-    def __init__(self, *, mirrors: _t.Iterable[MirrorTopic] | None = ..., next_page_token: str | None = ...) -> None: ...
+    promotions_token: str
+    def __init__(self, *, mirrors: _t.Iterable[MirrorTopic] | None = ..., next_page_token: str | None = ..., promotions_token: str | None = ...) -> None: ...
 
 class MirrorReport(_message.Message):
     topic_id: str
     partitions: _containers.RepeatedCompositeFieldContainer[MirrorPartition]
     warning: str
-    def __init__(self, *, topic_id: str | None = ..., partitions: _t.Iterable[MirrorPartition] | None = ..., warning: str | None = ...) -> None: ...
+    offsets_age_ms: int
+    tallies: _containers.RepeatedCompositeFieldContainer[MirrorTally]
+    after_promotion: bool
+    def __init__(self, *, topic_id: str | None = ..., partitions: _t.Iterable[MirrorPartition] | None = ..., warning: str | None = ..., offsets_age_ms: int | None = ..., tallies: _t.Iterable[MirrorTally] | None = ..., after_promotion: bool | None = ...) -> None: ...
+
+class MirrorTally(_message.Message):
+    subject: MirrorSubject
+    listed: bool
+    copied: int
+    not_copied: int
+    not_checked: int
+    def __init__(self, *, subject: MirrorSubject | None = ..., listed: bool | None = ..., copied: int | None = ..., not_copied: int | None = ..., not_checked: int | None = ...) -> None: ...
 
 class MirrorPartition(_message.Message):
     state: MirrorState
@@ -111,7 +133,8 @@ class MirrorOffset(_message.Message):
     metadata: str
     expected_offset: int
     expected_committed_at_ms: int
-    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., topic_id: str | None = ..., offset: int | None = ..., metadata: str | None = ..., expected_offset: int | None = ..., expected_committed_at_ms: int | None = ...) -> None: ...
+    placeholder: bool
+    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., topic_id: str | None = ..., offset: int | None = ..., metadata: str | None = ..., expected_offset: int | None = ..., expected_committed_at_ms: int | None = ..., placeholder: bool | None = ...) -> None: ...
 
 class ImportMirrorOffsetsResponse(_message.Message):
     def __init__(self) -> None: ...

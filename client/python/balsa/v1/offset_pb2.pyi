@@ -57,7 +57,9 @@ class FetchedOffset(_message.Message):
     metadata: str
     committed_at_ms: int
     error: common_pb2.PartitionError
-    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., topic_id: str | None = ..., offset: int | None = ..., leader_epoch: int | None = ..., metadata: str | None = ..., committed_at_ms: int | None = ..., error: common_pb2.PartitionError | None = ...) -> None: ...
+    imported_offset: int
+    imported: bool
+    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., topic_id: str | None = ..., offset: int | None = ..., leader_epoch: int | None = ..., metadata: str | None = ..., committed_at_ms: int | None = ..., error: common_pb2.PartitionError | None = ..., imported_offset: int | None = ..., imported: bool | None = ...) -> None: ...
 
 class ResetOffsetsRequest(_message.Message):
     group: str

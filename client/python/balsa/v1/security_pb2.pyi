@@ -53,7 +53,8 @@ class GetPrincipalRequest(_message.Message):
 class GetPrincipalResponse(_message.Message):
     principal: str
     restricted: bool
-    def __init__(self, *, principal: str | None = ..., restricted: bool | None = ...) -> None: ...
+    acls_enforced: bool
+    def __init__(self, *, principal: str | None = ..., restricted: bool | None = ..., acls_enforced: bool | None = ...) -> None: ...
 
 class ListClientsRequest(_message.Message):
     listener: str
@@ -128,7 +129,8 @@ class CreateAclsRequest(_message.Message):
     acls: _containers.RepeatedCompositeFieldContainer[AclEntry]
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, acls: _t.Iterable[AclEntry] | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    promotions_token: str
+    def __init__(self, *, acls: _t.Iterable[AclEntry] | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., promotions_token: str | None = ...) -> None: ...
 
 class CreateAclsResponse(_message.Message):
     created: _containers.RepeatedCompositeFieldContainer[AclEntry]
@@ -138,7 +140,8 @@ class DeleteAclsRequest(_message.Message):
     filters: _containers.RepeatedCompositeFieldContainer[AclEntry]
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, filters: _t.Iterable[AclEntry] | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    promotions_token: str
+    def __init__(self, *, filters: _t.Iterable[AclEntry] | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., promotions_token: str | None = ...) -> None: ...
 
 class DeleteAclsResponse(_message.Message):
     deleted: _containers.RepeatedCompositeFieldContainer[AclEntry]
@@ -197,7 +200,8 @@ class AlterClientQuotaRequest(_message.Message):
     validate_only: bool
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, quota: ClientQuotaEntry | None = ..., remove_keys: _t.Iterable[str] | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    promotions_token: str
+    def __init__(self, *, quota: ClientQuotaEntry | None = ..., remove_keys: _t.Iterable[str] | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., promotions_token: str | None = ...) -> None: ...
 
 class AlterClientQuotaResponse(_message.Message):
     def __init__(self) -> None: ...

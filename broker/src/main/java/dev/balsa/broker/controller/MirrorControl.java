@@ -148,7 +148,7 @@ final class MirrorControl {
                 checkOnePerPartition(topic, "end_offsets", promotion.getEndOffsetsCount());
                 MirrorLink promoted = MirrorLink.newBuilder()
                         .setSource(link.getSource())
-.putAllCopiedConfigs(link.getCopiedConfigsMap())
+                        .putAllCopiedConfigs(link.getCopiedConfigsMap())
                         .setPromotedAtMs(Math.max(1, command.timeMs()))
                         .addAllPromotedEndOffsets(promotion.getEndOffsetsList())
                         .build();

@@ -123,7 +123,17 @@ class MirrorVerdictTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"records", "offsets", "new group", "members", "partition", "option", "recreated", "deleted on copy"})
+    @ValueSource(
+            strings = {
+                "records",
+                "offsets",
+                "new group",
+                "members",
+                "partition",
+                "option",
+                "recreated",
+                "deleted on copy"
+            })
     void promotionIsNotRepeatedOnceTheSidesDiffer(String change) {
         steps.runUntilEqual().process().kill();
         assertEquals("", steps.promote());
@@ -203,9 +213,9 @@ class MirrorVerdictTest {
         assertMentions("reslts", misspelled.tryForcePromotion());
         assertFalse(misspelled.status().stream().allMatch(TopicStatus::isHealthy));
         assertMentions("biling", steps.with("--groups biling").promote());
-steps.close();
-steps.with("--groups biling").run();
-steps.awaitHealth("MIRROR_INCOMPLETE", "biling");
+        steps.close();
+        steps.with("--groups biling").run();
+        steps.awaitHealth("MIRROR_INCOMPLETE", "biling");
     }
 
     @Test

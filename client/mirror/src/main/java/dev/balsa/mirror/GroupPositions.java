@@ -174,8 +174,9 @@ final class GroupPositions {
         String group = subject.name();
         List<String> pairs = differing.stream()
                 .map(each -> each + " (" + offset(source.get(each)) + " at the source, "
-                        + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)").toList();
-String offsets = Texts.some(pairs);
+                        + offset(copy.containsKey(each) ? copy.get(each).position() : null) + " on the copy)")
+                .toList();
+        String offsets = Texts.some(pairs);
         Set<String> moved = movedTopics(copy);
         if (differing.stream().anyMatch(this::isPromoted)) {
             return "group " + group + " has another position in a promoted topic: " + String.join(", ", pairs)

@@ -32,9 +32,12 @@ record PromotedTopics(MirrorContext context) {
         compareEnds(assessment);
         for (TopicState topic : topics()) {
             if (!topic.outdatedOptions().isEmpty()) {
-                assessment.differs(Subject.TOPICS, topic.name(), "topic " + topic.name() + ": the source has changed "
-                        + String.join(", ", topic.outdatedOptions())
-                        + " since the promotion; do the same with `balsa topic alter`, or " + EXCLUDE);
+                assessment.differs(
+                        Subject.TOPICS,
+                        topic.name(),
+                        "topic " + topic.name() + ": the source has changed "
+                                + String.join(", ", topic.outdatedOptions())
+                                + " since the promotion; do the same with `balsa topic alter`, or " + EXCLUDE);
             }
         }
         starts.forEach((partition, startOffset) -> {

@@ -65,7 +65,9 @@ final class Reporter {
 
     /** Like {@link #warn}, for causes that do not pass by themselves. */
     void warnAtOnce(String activity, List<String> texts) {
-        warnings.compute(activity, (_, _) -> texts.isEmpty() ? null : new Warnings(texts, context.nowMs() - 2 * context.intervalMs()));
+        warnings.compute(
+                activity,
+                (_, _) -> texts.isEmpty() ? null : new Warnings(texts, context.nowMs() - 2 * context.intervalMs()));
     }
 
     private List<String> lastingWarnings() {

@@ -24,7 +24,8 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
 
     /** Fails for a pattern that matches nothing, and for a selection of all that the source may limit. */
     void checkPatterns(Assessment assessment) {
-        boolean namesAll = !context.settings().topics().included().isEmpty() && !context.settings().groups().included().isEmpty();
+        boolean namesAll = !context.settings().topics().included().isEmpty()
+                && !context.settings().groups().included().isEmpty();
         Set<Subject> hidden = namesAll ? Set.of() : context.source().hiddenSubjects();
         List<String> topicNames = Stream.concat(topics.sourceNames().stream(), context.topics().keySet().stream())
                 .toList();

@@ -1,10 +1,10 @@
 package dev.balsa.mirror;
 
-import java.math.BigDecimal;
-import java.util.Locale;
 import dev.balsa.mirror.Source.Option;
+import java.math.BigDecimal;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
