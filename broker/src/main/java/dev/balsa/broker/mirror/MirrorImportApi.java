@@ -145,7 +145,7 @@ public final class MirrorImportApi {
         });
     }
 
-    /** A new queue would deliver again what workers have finished. Those that use gRPC are no members of their group. */
+    /** A new queue would deliver again what workers have finished. Those that use gRPC are no group members. */
     private CompletableFuture<Void> requireUnused(
             RequestContext context, MetadataImage image, ImportMirrorQueueRequest request) throws FailureException {
         TopicImage topic = requireMirror(image, request.getTopic(), request.getTopicId());

@@ -100,8 +100,8 @@ record KafkaGroups(Admin admin, KafkaCalls calls) {
     }
 
     /**
-     * Kafka keeps a pending offset in the group's partition of the offsets topic, whose last stable offset it holds back.
-     * Balsa has no such topic.
+     * Kafka keeps a pending offset in the group's partition of the offsets topic, whose last stable offset it holds
+     * back. Balsa has no such topic.
      */
     Collection<String> inTransactions(Collection<String> groups) {
         try {

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the settings of one kind equal on both sides, as far as the mirror {@linkplain Ownership owns} them, and reports
- * the rest. The copy never allows what the source allowed neither before nor after its changes. Single use.
+ * Makes the settings of one kind equal on both sides, as far as the mirror {@linkplain Ownership owns} them, and
+ * reports the rest. The copy never allows what the source allowed neither before nor after its changes. Single use.
  */
 final class Reconciliation {
     /**

@@ -4,8 +4,8 @@ import dev.balsa.proto.v1.MirrorSubject;
 import dev.balsa.proto.v1.MirrorTally;
 
 /**
- * Accounts for the selected items of one kind. In a plan, an item is equal if it can be copied, and in a status if it is
- * being copied.
+ * Accounts for the selected items of one kind. In a plan, an item is equal if it can be copied, and in a status if it
+ * is being copied.
  *
  * @param listed false if the items could not be listed, so that further ones are not checked
  */
