@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds differential examples conformance tutorials security http storage-format monitoring browser
+  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror mirror-versions test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
   pit-{core,runtime,broker})
 
@@ -76,6 +76,10 @@ part_cluster-seeds() {
 # The gate runs the first 100 seeds.
 part_fast-seeds() {
   ./balsa simulate --cluster --fast --from $((seed + 100)) --seeds 4000
+}
+
+part_migration-seeds() {
+  ./balsa simulate --migrations --from "$seed" --seeds 500
 }
 
 part_differential() {

@@ -35,6 +35,8 @@ import picocli.CommandLine.Option;
                     + "invariants in every state.",
             "With --cluster, simulates complete brokers and clients and checks the clients' history. Each seed "
                     + "draws its own workloads and faults. The result shows what each checker has checked.",
+            "With --migrations, simulates an operator who moves applications between two clusters with balsa mirror, "
+                    + "and compares both after each command that succeeds.",
             "Exits with 0 if there is no violation and every seed had sufficient coverage, otherwise 1."
         },
         footer = {
@@ -47,7 +49,8 @@ import picocli.CommandLine.Option;
             "  balsa simulate --cluster --load lossy-recovery,transactions --seeds 100",
             "  balsa simulate --cluster --load compaction,high-rate --only",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
-            "  balsa simulate --cluster --replay 17 --history 17.jsonl"
+            "  balsa simulate --cluster --replay 17 --history 17.jsonl",
+            "  balsa simulate --migrations --seeds 500"
         })
 final class SimulateCommand implements Callable<Integer> {
     private static final Set<Integer> CLUSTER_SIZES = Set.of(3, 5, 7);
@@ -108,6 +111,13 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean wholeClusters;
 
     @Option(
+            names = "--migrations",
+            description = "Simulate random mirror commands between two clusters. A run of "
+                    + MigrationSimulator.SEEDS_FOR_ALL_COUNTERS
+                    + " or more seeds fails unless it reaches every check and situation.")
+    private boolean migrations;
+
+    @Option(
             names = "--fast",
             description = "With --cluster: draw only membership changes, halts, crashes and network faults, under a "
                     + "light load. Runs about ten times as many seeds.")
@@ -133,6 +143,11 @@ final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         SimulationOptions options = options();
+        if (migrations) {
+            ClusterSimulator.silenceBrokers();
+            var simulator = new MigrationSimulator(verbose, terminal);
+            return replayed == null ? simulator.runSeeds(from, seeds, parallelism()) : simulator.replay(replayed);
+        }
         if (wholeClusters) {
             return simulateClusters();
         }
@@ -143,6 +158,9 @@ final class SimulateCommand implements Callable<Integer> {
         require(seeds >= 1, "--seeds must be at least 1");
         require(threads >= 0, "--threads must not be negative");
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
+        require(
+                !migrations || (!wholeClusters && nodes == 0 && faults == null),
+                "--migrations excludes --cluster, --nodes and --faults");
         require(faults == null || replayed != null, "--faults needs --replay");
         require(wholeClusters || load.isEmpty(), "--load needs --cluster");
         require(wholeClusters || !fast, "--fast needs --cluster");

@@ -7,7 +7,7 @@ final class Hosts {
     /** Added to a broker's id for the host that runs a copy of its disk. */
     static final int FIRST_COPY = 50;
 
-    /** The same for the brokers of a cluster that restores a backup. */
+    /** The same for the brokers of a second cluster, such as one that restores a backup. */
     static final int FIRST_RESTORED = 70;
 
     static final int FIRST_CLIENT = 100;

@@ -153,7 +153,7 @@ final class SimulatedMachine {
         this(world, network, id, 0, controllers, exitListener);
     }
 
-    private SimulatedMachine(
+    SimulatedMachine(
             SimulatedWorld world,
             SimulatedNetwork network,
             int id,

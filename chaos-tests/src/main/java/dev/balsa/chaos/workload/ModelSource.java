@@ -26,6 +26,13 @@ import picocli.CommandLine.Option;
 
 /** One process's connection to a {@link ModelCluster}. A response takes time, so it can be outdated when it arrives. */
 record ModelSource(ModelCluster cluster, TaskProcess process) implements Source {
+    static final Map<String, Option> DEFAULT_OPTIONS = Map.of(
+            "cleanup.policy", new Option("delete", true),
+            "compression.type", new Option("producer", true),
+            "delete.retention.ms", new Option("86400000", true),
+            "max.message.bytes", new Option("1048588", true),
+            "retention.ms", new Option("-1", false));
+
     private static final long TIMEOUT_MS = 1_000;
     private static final long FETCH_WAIT_MS = 100;
 
@@ -90,12 +97,7 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
     @Override
     public Lookup<String, Map<String, Option>> topicOptions(Collection<String> names) {
         return lookUp(names, cluster.topics::containsKey, name -> {
-            Map<String, Option> options = new TreeMap<>(Map.of(
-                    "cleanup.policy", new Option("delete", true),
-                    "compression.type", new Option("producer", true),
-                    "delete.retention.ms", new Option("86400000", true),
-                    "max.message.bytes", new Option("1048588", true),
-                    "retention.ms", new Option("-1", false)));
+            Map<String, Option> options = new TreeMap<>(DEFAULT_OPTIONS);
             cluster.topic(name).options().forEach((option, value) -> options.put(option, new Option(value, false)));
             return options;
         });
@@ -173,7 +175,7 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
         return new ModelReader(clusterId);
     }
 
-    private static SourceRecord convert(Record record) {
+    static SourceRecord convert(Record record) {
         List<BatchRecord.Header> headers = record.getHeadersList().stream()
                 .map(header -> new BatchRecord.Header(
                         header.getKey(),

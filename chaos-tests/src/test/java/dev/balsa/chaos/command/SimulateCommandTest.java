@@ -81,6 +81,7 @@ class SimulateCommandTest {
                 "--nodes 4",
                 "--threads -1",
                 "--faults 1",
+                "--migrations --cluster",
                 "--replay 1 --faults 1,b"
             })
     void wrongArgumentsAreAUsageError(String arguments) {

@@ -56,8 +56,9 @@ class AllowanceTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void invariantIsDocumented(Invariant invariant) throws IOException {
+    @EnumSource(Invariant.class)
+    @EnumSource(MigrationInvariant.class)
+    void invariantIsDocumented(Counter invariant) throws IOException {
         String page = Files.readString(Path.of("../docs/internals/cluster-testing.md"));
         assertTrue(page.contains("`" + invariant.text() + "`"), "cluster-testing.md lacks " + invariant.text());
     }

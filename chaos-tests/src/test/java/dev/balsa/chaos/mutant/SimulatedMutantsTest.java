@@ -7,6 +7,7 @@ import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanFormatException;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.simulated.MigrationRun;
 import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.simulated.SimulatedResult;
 import dev.balsa.chaos.simulated.SimulatedRun;
@@ -29,6 +30,7 @@ class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 100;
     private static final int MAX_FAST_SEEDS = 1_000;
     private static final List<String> FAST_MIX = List.of("fast");
+    private static final List<String> MIGRATIONS = List.of("migrations");
 
     /** Only JDK types cross to the class loader of a mutant, which has its own copy of the simulator. */
     public static final class Probe implements BiFunction<Long, Map<String, List<String>>, List<String>> {
@@ -38,6 +40,13 @@ class SimulatedMutantsTest {
         @Override
         public List<String> apply(Long seed, Map<String, List<String>> run) {
             List<String> load = run.getOrDefault("load", List.of());
+            if (load.equals(MIGRATIONS)) {
+                MigrationRun.Result result = MigrationRun.run(seed, null);
+                System.out.println(result);
+                return Stream.ofNullable(result.violation())
+                        .map(InvariantViolation::invariant)
+                        .toList();
+            }
             SimulatedOptions options = load.equals(FAST_MIX)
                     ? SimulatedOptions.FAST
                     : SimulatedOptions.only(load.stream()

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.server.BrokerLogging;
-import dev.balsa.chaos.DiscardedHistory;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Reached;
+import dev.balsa.chaos.history.DiscardedHistory;
 import dev.balsa.chaos.workload.Flooder;
 import dev.balsa.chaos.workload.TaskProcess;
 import dev.balsa.chaos.workload.WorkloadContext;

@@ -3,9 +3,9 @@ package dev.balsa.chaos.workload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.chaos.DiscardedHistory;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
+import dev.balsa.chaos.history.DiscardedHistory;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.Record;

@@ -1,8 +1,4 @@
-package dev.balsa.chaos;
-
-import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryRecorder;
-import dev.balsa.chaos.history.Request;
+package dev.balsa.chaos.history;
 
 /** Numbers operations, and records nothing. */
 public final class DiscardedHistory implements HistoryRecorder {
