@@ -97,6 +97,9 @@ def rate_limit(source, copy):
 def acls_and_quotas(source, copy):
     allow(source, "mirror", {CLUSTER: "DESCRIBE DESCRIBE_CONFIGS"})
     allow(copy, "mirror", {CLUSTER: "ALTER ALTER_CONFIGS"})
+    check_fails(secure_mirror("plan", "--topics", "shop-.*", "--acls"), "User:alice", "shop-bulk, which is promoted")
+    for clients in (source, copy):
+        clients.delete("shop-bulk")
     running = secure_mirror("run", "--acls", "--quotas")
     await_equal("the ACLs", lambda: copy.acls("alice"), source.acls("alice"), running)
     source.add_acls("DENY", "alice", "TOPIC", "shop-orders", ["DELETE"])

@@ -203,6 +203,16 @@ class MirrorVerdictTest {
     }
 
     @Test
+    void newTopicUnderAPromotedNameIsNotBeingCopied() {
+        steps.runUntilEqual();
+        assertEquals("", steps.promote());
+
+        source.createTopic("orders", 1, Map.of());
+
+        steps.awaitHealth("MIRROR_INCOMPLETE", "created again at the source");
+    }
+
+    @Test
     void misspelledNameIsNoSuccess() {
         steps.runUntilEqual();
         MirrorSteps misspelled = steps.with("--topics orders --topics reslts");

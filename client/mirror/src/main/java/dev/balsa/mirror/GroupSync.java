@@ -336,7 +336,8 @@ final class GroupSync {
             Position position = source.get(partition);
             if (!snapshot.imports().topic(partition).isActive()) {
                 continue;
-            } else if (moved.contains(partition.topic())) {
+            }
+            if (moved.contains(partition.topic())) {
                 local.add(partition);
             } else if (position == null) {
                 (loss == null ? changed : kept).add(partition);

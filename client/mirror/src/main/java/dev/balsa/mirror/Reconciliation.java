@@ -134,7 +134,7 @@ final class Reconciliation {
         String claim = ownership().claim(setting);
         if (claim == null) {
             missing.add(setting);
-        } else if (mode == Mode.RUN && isOnTopics(setting) && !coversMirror(setting)) {
+        } else if (isMirrorsOwn(setting) || (mode == Mode.RUN && isOnTopics(setting) && !coversMirror(setting))) {
             result.note(setting.name() + " is not copied: " + claim);
         } else {
             differs(setting, " is not copied: " + claim + "; set it on" + BY_HAND);
