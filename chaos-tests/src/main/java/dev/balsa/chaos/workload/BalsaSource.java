@@ -32,9 +32,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -90,8 +90,8 @@ record BalsaSource(CopyTransport transport, TaskProcess caller) implements Sourc
         return id;
     }
 
-    SortedMap<String, Topic> topics() {
-        SortedMap<String, Topic> topics = new TreeMap<>();
+    NavigableMap<String, Topic> topics() {
+        NavigableMap<String, Topic> topics = new TreeMap<>();
         call(TopicServiceGrpc.getListTopicsMethod(), ListTopicsRequest.getDefaultInstance())
                 .getTopicsList()
                 .forEach(topic -> topics.put(topic.getName(), new Topic(topic.getTopicId(), topic.getPartitions())));
@@ -106,7 +106,7 @@ record BalsaSource(CopyTransport transport, TaskProcess caller) implements Sourc
 
     @Override
     public Lookup<String, Topic> topics(Collection<String> names) {
-        SortedMap<String, Topic> topics = topics();
+        NavigableMap<String, Topic> topics = topics();
         topics.keySet().removeIf(name -> !names.contains(name));
         return new Lookup<>(topics, new TreeMap<>());
     }
@@ -149,7 +149,7 @@ record BalsaSource(CopyTransport transport, TaskProcess caller) implements Sourc
     }
 
     /** Returns the committed records from these offsets on. */
-    Lookup<TopicPartition, FetchedData> fetch(SortedMap<TopicPartition, Long> offsets) {
+    Lookup<TopicPartition, FetchedData> fetch(NavigableMap<TopicPartition, Long> offsets) {
         var request = FetchRequest.newBuilder().setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
         offsets.forEach((partition, offset) -> request.addPartitionsBuilder()
                 .setTarget(RawProduce.wire(partition))
@@ -240,7 +240,7 @@ record BalsaSource(CopyTransport transport, TaskProcess caller) implements Sourc
     }
 
     private final class FetchingReader implements Reader {
-        private final SortedMap<TopicPartition, Long> positions = new TreeMap<>();
+        private final NavigableMap<TopicPartition, Long> positions = new TreeMap<>();
 
         @Override
         public void seek(Map<TopicPartition, Long> offsets) {

@@ -11,8 +11,8 @@ import dev.balsa.chaos.workload.VerdictAudit.Sides;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -26,7 +26,7 @@ final class GuidedOperator {
     private final Migration migration;
     private final Randomness random;
     private final boolean hasAcls;
-    private final SortedSet<String> movedGroups = new TreeSet<>();
+    private final NavigableSet<String> movedGroups = new TreeSet<>();
 
     GuidedOperator(Migration migration, boolean hasAcls) {
         this.migration = migration;

@@ -118,7 +118,8 @@ record KafkaGroups(Admin admin, KafkaCalls calls) {
             var stable = latestOffsets(count, IsolationLevel.READ_COMMITTED);
             return groups.stream()
                     .filter(group -> {
-                        int partition = group.hashCode() == Integer.MIN_VALUE ? 0 : Math.abs(group.hashCode()) % count;
+                        int hash = group.hashCode();
+                        int partition = hash == Integer.MIN_VALUE ? 0 : Math.absExact(hash) % count;
                         return stable.get(partition) < ends.get(partition);
                     })
                     .toList();

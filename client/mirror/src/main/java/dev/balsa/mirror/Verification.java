@@ -109,7 +109,7 @@ final class Verification {
                                     ? "; copy it with `balsa mirror run`, or leave it out with --exclude-topics"
                                     : ": " + rejection.getMessage()));
         }
-        if (topics.selected().stream().noneMatch(context.topics()::containsKey)) {
+        if (topics.selected().stream().noneMatch(name -> context.topics().containsKey(name))) {
             assessment.fail(
                     "no selected topic is a mirror of cluster " + topics.clusterId() + "; check --source and --topics");
         }
