@@ -145,6 +145,17 @@ class MirrorSettingsTest {
         assertEquals(Set.of(acl(READS_PAYMENTS), acl(grant)), onCopy());
     }
 
+    /** It has closed this cluster before a failback, and now closes the source. */
+    @Test
+    void closingDenialOnBothSidesIsADifference() {
+        String closing = "DENY WRITE * TOPIC shop-orders";
+        steps.runUntilEqual();
+        add(closing);
+        calls.call(SecurityServiceGrpc.getCreateAclsMethod(), "acls {" + acl(closing) + "}");
+
+        assertMentions("closes the copy to producers", steps.promote());
+    }
+
     @Test
     void revocationThatATrialGroupHoldsBackIsADifference() {
         add("ALLOW READ eve GROUP *");

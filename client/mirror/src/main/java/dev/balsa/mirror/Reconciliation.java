@@ -183,7 +183,11 @@ final class Reconciliation {
             if (loss != null && deleted.contains(setting)) {
                 differs(setting, " stays on the copy although the source lacks it, since " + loss);
             } else if (!removed.contains(setting) && mode != Mode.PLAN && concernsSelection(setting)) {
-                differs(setting, " exists only on the copy; remove it from" + BY_HAND);
+                boolean closesCopy = setting instanceof Setting.Acl acl && acl.closesSource();
+                differs(
+                        setting,
+                        (closesCopy ? " closes the copy to producers" : " exists only on the copy") + "; remove it from"
+                                + BY_HAND);
             } else if (!removed.contains(setting)) {
                 result.note(setting.name() + " exists only on the copy, and stays");
             }

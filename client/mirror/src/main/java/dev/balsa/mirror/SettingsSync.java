@@ -123,8 +123,11 @@ final class SettingsSync {
         if (!principal.getAclsEnforced() && !selected.isEmpty()) {
             result.note("the copy does not enforce ACLs; set authorization.enable=true on its brokers");
         }
+        // After a failback, the copy may still have the denial that once closed it.
         Set<String> atSource = source.entries().stream()
-                .map(entry -> new Setting.Acl(entry).name())
+                .map(Setting.Acl::new)
+                .filter(acl -> !acl.closesSource())
+                .map(Setting.Acl::name)
                 .collect(Collectors.toSet());
         return new Sides(
                 Subject.ACLS,
