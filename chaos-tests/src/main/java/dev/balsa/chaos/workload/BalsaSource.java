@@ -149,7 +149,7 @@ record BalsaSource(CopyTransport transport, TaskProcess caller) implements Sourc
     }
 
     /** Returns the committed records from these offsets on. */
-    Lookup<TopicPartition, FetchedData> fetch(NavigableMap<TopicPartition, Long> offsets) {
+    Lookup<TopicPartition, FetchedData> fetch(Map<TopicPartition, Long> offsets) {
         var request = FetchRequest.newBuilder().setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
         offsets.forEach((partition, offset) -> request.addPartitionsBuilder()
                 .setTarget(RawProduce.wire(partition))
