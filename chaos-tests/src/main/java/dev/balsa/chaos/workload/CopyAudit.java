@@ -186,7 +186,9 @@ public final class CopyAudit {
         boolean isShare = source.group(group).isShare();
         // A forced promotion raises offsets to the log start, which skips no record.
         boolean mayBeRaised = position.offset() <= source.log(partition).startOffset();
-        if (isShare ? mayBeRaised : position.metadata().startsWith(LOCAL)) {
+        // It does the same with a placeholder, which like a queue has no metadata.
+        boolean isAtStart = mayBeRaised && position.metadata().isEmpty();
+        if (isAtStart || position.metadata().startsWith(LOCAL)) {
             return Optional.empty();
         }
         return Optional.of((isShare
@@ -216,7 +218,10 @@ public final class CopyAudit {
                 if (offset.hasLeaderEpoch()) {
                     throw Invariant.MIRROR_OFFSETS.violation(group + " has a leader epoch on " + partition);
                 }
-                positions.put(partition, new Source.Position(offset.getOffset(), offset.getMetadata()));
+                // A mirror's placeholder has no offset.
+                if (offset.hasOffset()) {
+                    positions.put(partition, new Source.Position(offset.getOffset(), offset.getMetadata()));
+                }
             });
             return positions;
         }
