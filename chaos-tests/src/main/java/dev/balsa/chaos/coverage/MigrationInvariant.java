@@ -3,7 +3,7 @@ package dev.balsa.chaos.coverage;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.function.Supplier;
 
-/** What a simulated migration checks. {@code docs/internals/cluster-testing.md} defines each. */
+/** The invariants of a simulated migration. {@code docs/internals/cluster-testing.md} defines each. */
 public enum MigrationInvariant implements Counter {
     VERDICT_RECORDS,
     VERDICT_OFFSETS,

@@ -22,7 +22,7 @@ final class AccessAudit {
     private final Site copy;
     private final Coverage coverage;
 
-    /** What the source has allowed before, by the time at which that ended. */
+    /** The source's earlier permissions, by the time at which they ended. */
     private final NavigableMap<Long, Permissions> earlier = new TreeMap<>();
 
     private AccessAudit(Site source, Site copy, Coverage coverage) {
@@ -82,7 +82,7 @@ final class AccessAudit {
                                 .formatted(change, right, source.permissions(), now)));
     }
 
-    /** Whoever may read a promoted topic needs its groups too. */
+    /** A principal that may read a promoted topic needs its groups too. */
     private void checkGroupsOfUsers(String promoted, Permissions old, Permissions now, String change) {
         for (String group : Application.GROUPS) {
             for (Right right : Permissions.rightsOn(Resource.group(group))) {

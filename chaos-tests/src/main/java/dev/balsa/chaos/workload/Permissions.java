@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What the ACLs of a cluster allow. */
+/** The effective permissions of a cluster's ACLs. */
 record Permissions(List<Acl> acls) {
     private static final List<String> USERS = List.of("User:alice", "User:bob");
     private static final String EVERYONE = "User:*";

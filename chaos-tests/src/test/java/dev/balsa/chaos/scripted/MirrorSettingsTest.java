@@ -231,7 +231,7 @@ class MirrorSettingsTest {
                 calls.call(SecurityServiceGrpc.getListClientQuotasMethod(), "").getQuotasCount());
     }
 
-    /** Shows that the mirror has run, and that the rights on a mirror topic still follow the source. */
+    /** Shows that the mirror has run, and that the ACLs of a mirror topic still follow the source. */
     private void awaitRound() {
         String marker = "ALLOW READ marker TOPIC shop-payments";
         add(marker);

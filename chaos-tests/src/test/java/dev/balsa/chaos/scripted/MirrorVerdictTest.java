@@ -288,6 +288,17 @@ class MirrorVerdictTest {
     }
 
     @Test
+    void groupThatIsDeletedOnTheCopyGetsItsOffsetsInTheNextRound() {
+        steps.runUntilEqual();
+        for (int i = 0; i < 3; i++) {
+            cluster.advance(Duration.ofSeconds(2));
+            var _ = TextCalls.of(cluster).call(GroupServiceGrpc.getDeleteGroupMethod(), "group: 'billing'");
+            cluster.advance(Duration.ofSeconds(2));
+            assertTrue(hasOffsets("billing"));
+        }
+    }
+
+    @Test
     void producersMoveFirstAndTheirConsumerFollows() {
         steps.runUntilEqual();
         source.group("billing").assignedTopics().add("orders");

@@ -155,6 +155,7 @@ final class GroupSync {
         boolean skipsQueues =
                 queuesReadAtMs != null && nowMs - queuesReadAtMs < INTERVALS_PER_QUEUE_IMPORT * context.intervalMs();
         groups.values().removeIf(group -> group.isShare() && skipsQueues);
+        forgetDeletedOnCopy();
         var preview = positions.atSource(groups.values().stream()
                 .filter(group -> upToDate.contains(group.name()) && listed.contains(group.name()))
                 .toList());
@@ -175,6 +176,17 @@ final class GroupSync {
         Map<PartitionState, Bounds> cut = changed.isEmpty() ? Map.of() : readCut();
         queuesReadAtMs = skipsQueues ? queuesReadAtMs : Long.valueOf(nowMs);
         return new Snapshot(nowMs, imports, groups, listed, source, stored, changed, cut);
+    }
+
+    /** A consumer group that an operator has deleted on the copy gets its offsets again in this round. */
+    private void forgetDeletedOnCopy() {
+        Set<String> expected = new HashSet<>(upToDate);
+        expected.removeAll(shareGroups);
+        expected.removeIf(name -> known.getOrDefault(name, Map.of()).isEmpty());
+        if (!expected.isEmpty()) {
+            context.copy().groups().forEach(expected::remove);
+            upToDate.removeAll(expected);
+        }
     }
 
     /** Returns the consumer groups that the source has deleted. If most vanish at once, it may have lost them. */

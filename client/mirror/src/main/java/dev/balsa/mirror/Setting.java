@@ -171,7 +171,7 @@ sealed interface Setting {
                     && word(entry.getOperation()).matches("ALL|DESCRIBE|READ|WRITE|DELETE|ALTER");
         }
 
-        /** What is no single address, such as a range, is taken to include every address. */
+        /** A host that is not a single address, such as a range, matches every address. */
         private boolean mayShareHost(Acl other) {
             return address(entry.getHost()) == null
                     || address(other.entry.getHost()) == null

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * command, and has a {@link Reconciliation} copy or compare them.
  */
 final class SettingsSync {
-    /** What a command does about a difference. */
+    /** The command, which decides how a difference is handled. */
     enum Mode {
         PLAN,
         VERIFY,
@@ -200,7 +200,7 @@ final class SettingsSync {
                 .forEach(
                         option -> result.note(
                                 "group " + option.group() + " has a dead-letter topic; if the copy enforces"
-                                        + " ACLs, its dead letters wait until a principal with the rights sets the copied options again"));
+                                        + " ACLs, its dead letters wait until a principal with permission sets the copied options again"));
         compared.removeIf(group -> copy.values().getOrDefault(group, List.of()).isEmpty()
                 && options.get(group).isEmpty());
         groupsWithOptions = compared;

@@ -111,7 +111,7 @@ public interface Source {
 
     List<ClientQuotaEntry> quotas();
 
-    /** Returns the kinds of items, topics or groups, of which this client's rights may hide some from a listing. */
+    /** Returns the kinds of items, topics or groups, of which the source's ACLs may hide some from a listing. */
     default Set<Tally.Subject> hiddenSubjects() {
         return Set.of();
     }

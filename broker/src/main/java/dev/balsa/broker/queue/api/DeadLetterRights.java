@@ -63,7 +63,7 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
         return context;
     }
 
-    /** A mirror's own rights would let any user of the source who may set the option read the group's topics. */
+    /** A mirror's own permissions would let any user of the source who may set the option read the group's topics. */
     private Optional<DeadLetterOwner> authorOf(MetadataImage image, String group, String option)
             throws FailureException {
         Optional<DeadLetterOwner> author = DeadLetterOwner.of(image, group, option);
@@ -75,7 +75,7 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
         throw new FailureException(
                 ResourceType.TOPIC.denial(),
                 "a mirror has copied the group's " + option
-                        + ", so no principal's rights apply to it; check its value, and"
+                        + ", so no principal's ACLs apply to it; check its value, and"
                         + " set it again with `balsa config alter --group` as a principal that may READ the queue's topic");
     }
 
