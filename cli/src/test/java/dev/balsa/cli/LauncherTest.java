@@ -8,6 +8,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -33,7 +34,9 @@ class LauncherTest {
         Files.copy(
                 LAUNCHER,
                 Files.createDirectories(directory.resolve("an installation/bin"))
-                        .resolve("balsa"));
+                        .resolve("balsa"),
+                StandardCopyOption.REPLACE_EXISTING);
+        Files.deleteIfExists(directory.resolve("tools/balsa"));
         Path link = Files.createSymbolicLink(directory.resolve("tools/balsa"), Path.of("../an installation/bin/balsa"));
 
         ProcessBuilder builder = new ProcessBuilder("bash", link.toString()).redirectErrorStream(true);
@@ -68,6 +71,26 @@ class LauncherTest {
         launch("25", "search");
 
         assertEquals("C.UTF-8\n", Files.readString(directory.resolve("a jdk/locale")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a-1.jar,old,true", "a-1.jar,patched,false", "a-2.jar,new,false"})
+    void usesTheStartupCacheOnlyWithItsJars(String name, String content, boolean isUsed) throws IOException {
+        Path lib = Files.createDirectories(directory.resolve("an installation/lib"));
+        Path jar = Files.writeString(lib.resolve("a-1.jar"), "old");
+        Path cache = launch("25", "produce").stream()
+                .filter(argument -> argument.startsWith("-Dbalsa.cache="))
+                .map(argument -> Path.of(argument.split("=", 2)[1]))
+                .findFirst()
+                .orElseThrow();
+        Files.createFile(Files.createDirectories(cache).resolve("cli.aot"));
+
+        Files.delete(jar);
+        Files.writeString(lib.resolve(name), content);
+
+        List<String> command = launch("25", "produce");
+        assertEquals(isUsed, command.contains("-XX:AOTCache=" + cache.resolve("cli.aot")));
+        assertEquals(isUsed, command.contains("-Djava.library.path=" + cache));
     }
 
     @Test

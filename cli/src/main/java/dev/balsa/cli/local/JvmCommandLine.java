@@ -49,11 +49,11 @@ public enum JvmCommandLine {
         return directory == null ? null : directory.resolve(name + ".aot");
     }
 
-    /** The directory for machine-specific files; null when not running from an installation. */
+    /** The directory for files that are derived from the present jars; null when not running from an installation. */
     @Nullable
     static Path cacheDirectory() {
-        String home = System.getProperty("balsa.home");
-        return home == null ? null : Path.of(home, "cache");
+        String directory = System.getProperty("balsa.cache");
+        return directory == null ? null : Path.of(directory);
     }
 
     /**
@@ -63,13 +63,15 @@ public enum JvmCommandLine {
      */
     public List<String> jvm(String... otherwise) {
         String home = System.getProperty("balsa.home");
-        return home == null
+        Path cache = cacheDirectory();
+        return home == null || cache == null
                 ? java(otherwise)
                 : List.of(
                         executable(),
                         "@" + Path.of(home, "conf", name + ".options"),
                         "-Dbalsa.home=" + home,
-                        "-Djava.library.path=" + Path.of(home, "cache"));
+                        "-Dbalsa.cache=" + cache,
+                        "-Djava.library.path=" + cache);
     }
 
     /** Returns this JVM's executable with these options, and those that Balsa's libraries need. */

@@ -45,10 +45,11 @@ public final class SpeedUpCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.FAILED, "not running from a Balsa installation", "bin/balsa of a distribution");
         }
-        if (!Files.isWritable(Files.exists(cacheDirectory) ? cacheDirectory : cacheDirectory.resolveSibling("."))) {
+        Path caches = cacheDirectory.resolve("..").normalize();
+        if (!Files.isWritable(Files.exists(caches) ? caches : caches.resolveSibling("."))) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    cacheDirectory + " cannot be written",
+                    caches + " cannot be written",
                     "run this as the owner of the installation, or continue without the cache; only startup is slower");
         }
         RocksLibrary.extractTo(cacheDirectory);
@@ -61,10 +62,21 @@ public final class SpeedUpCommand implements Callable<Integer> {
         } finally {
             Directories.delete(directory);
         }
+        deleteOutdated(caches, cacheDirectory);
         terminal.result(
                 Json.of("cache_directory", cacheDirectory),
                 "brokers and commands now use the startup cache in " + cacheDirectory);
         return ExitCode.OK;
+    }
+
+    private static void deleteOutdated(Path caches, Path current) throws IOException {
+        try (var entries = Files.newDirectoryStream(caches, "[0-9]*")) {
+            for (Path entry : entries) {
+                if (Files.exists(entry.resolve("cli.aot")) && !Files.isSameFile(entry, current)) {
+                    Directories.delete(entry);
+                }
+            }
+        }
     }
 
     /**

@@ -9,7 +9,6 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -78,11 +77,8 @@ final class ChildBroker implements BrokerRun {
                 "-Xlog:all=error:stderr"));
         if (home != null) {
             command.add("@" + Path.of(home, "conf", "test.options"));
-            command.add("-Djava.library.path=" + Path.of(home, "cache"));
-            Path cache = Path.of(home, "cache", "server.aot");
-            if (Files.exists(cache)) {
-                command.add("-XX:AOTCache=" + cache);
-            }
+            command.add("-Djava.library.path=" + System.getProperty("java.library.path"));
+            JvmCommandLine.SERVER.cacheOption().ifPresent(command::add);
         }
         command.addAll(List.of("-Xmx1g", "-XX:MaxDirectMemorySize=512m"));
         return command;
