@@ -81,10 +81,12 @@ class Failures:
     def unusable_offsets(self):
         source, copy, producer = self.source, self.copy, transactional("forgotten")
         source.send_offset(producer, "readers", "open-0", 9)
+        # Kafka reveals a group's first pending offset only to a request that names the partition.
+        source.send_offset(producer, "newcomers", "open-0", 9)
         source.set_offset("too-far", "open-0", 1000, "", None)
         source.set_offset("bystanders", "open-0", 1, "", None)
         await_equal("another group", lambda: copy.offsets("bystanders"), {"open-0": 1}, self.running)
-        check_fails(self.mirror("promote"), "readers", "pending")
+        check_fails(self.mirror("promote"), "readers", "newcomers", "pending")
         check_equal("the groups", [copy.offsets("readers"), copy.offsets("too-far")], [{"open-0": 7}, {}])
         source.commit(producer)
         await_equal("the group", lambda: copy.offsets("readers"), {"open-0": 9}, self.running)

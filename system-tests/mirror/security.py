@@ -94,12 +94,25 @@ def rate_limit(source, copy):
     passed(f"no right on either cluster resource is needed; 7,500 KiB take {seconds:.0f} s at 500 KiB/s")
 
 
+def forced_promotion():
+    force = ("promote", "--force", "--yes")
+    check_fails(secure_mirror(*force, "--topics", "shop-bulk"), "may hide groups")
+    check_fails(secure_mirror(*force, "--topics", "shop-bulk", "--groups", "shop-.*,pay-.*"), "none matches --groups pay-.*")
+    check_fails(secure_mirror(*force, "--exclude-topics", "shop-orders", "--groups", "shop-.*"), "may hide mirror topics")
+    secure_mirror(*force, "--topics", "shop-bulk", "--groups", "shop-.*").finish()
+    passed("a forced promotion fails for topics and groups that it may not see")
+
+
 def acls_and_quotas(source, copy):
     allow(source, "mirror", {CLUSTER: "DESCRIBE DESCRIBE_CONFIGS"})
     allow(copy, "mirror", {CLUSTER: "ALTER ALTER_CONFIGS"})
     check_fails(secure_mirror("plan", "--topics", "shop-.*", "--acls"), "User:alice", "shop-bulk, which is promoted")
     for clients in (source, copy):
         clients.delete("shop-bulk")
+    # The mirror cannot tell whether this opens a production topic of the copy.
+    allow(source, "eve", {("TOPIC", "s*"): "READ"})
+    check_fails(secure_mirror("plan", "--topics", "shop-.*", "--acls"), "User:eve", "may not DESCRIBE")
+    source.delete_acls("eve")
     running = secure_mirror("run", "--acls", "--quotas")
     await_equal("the ACLs", lambda: copy.acls("alice"), source.acls("alice"), running)
     source.add_acls("DENY", "alice", "TOPIC", "shop-orders", ["DELETE"])
@@ -133,8 +146,10 @@ def main():
     source.delete_records("shop-orders-0", 1)
     source.set_offset("shop-billing", "shop-orders-0", 3, "", None)
     allow(source, "alice", {TOPIC: "ALL", ("GROUP", "shop-billing"): "READ", ("TRANSACTIONAL_ID", "till-*"): "WRITE"})
-    for step in (rejections, rate_limit, acls_and_quotas):
-        step(source, copy)
+    rejections(source, copy)
+    rate_limit(source, copy)
+    forced_promotion()
+    acls_and_quotas(source, copy)
 
 
 run_section(main)

@@ -6,10 +6,12 @@ import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.ClientQuotaEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -46,6 +48,7 @@ public final class ModelCluster {
 
     private final List<AclEntry> acls = new ArrayList<>();
     private final List<ClientQuotaEntry> quotas = new ArrayList<>();
+    private final Set<String> deniedOptions = new HashSet<>();
 
     /** By its metadata, which is unique. */
     final Map<String, Commit> commits = new HashMap<>();
@@ -122,6 +125,11 @@ public final class ModelCluster {
 
     public void deleteGroup(String name) {
         groups.remove(name);
+    }
+
+    /** Returns the mutable set of the topics whose options may not be described. */
+    public Set<String> deniedOptions() {
+        return deniedOptions;
     }
 
     /** Returns the mutable list. */

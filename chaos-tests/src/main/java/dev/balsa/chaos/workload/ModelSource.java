@@ -96,11 +96,17 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
 
     @Override
     public Lookup<String, Map<String, Option>> topicOptions(Collection<String> names) {
-        return lookUp(names, cluster.topics::containsKey, name -> {
+        var found = lookUp(names, cluster.topics::containsKey, name -> {
             Map<String, Option> options = new TreeMap<>(DEFAULT_OPTIONS);
             cluster.topic(name).options().forEach((option, value) -> options.put(option, new Option(value, false)));
             return options;
         });
+        for (String name : cluster.deniedOptions()) {
+            if (found.values().remove(name) != null) {
+                found.errors().put(name, new MirrorException(MirrorException.Kind.REJECTED, "not authorized"));
+            }
+        }
+        return found;
     }
 
     @Override

@@ -18,6 +18,7 @@ import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.ClientQuotaEntity;
 import dev.balsa.proto.v1.ClientQuotaEntry;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import java.time.Duration;
 import java.util.Arrays;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -143,6 +145,54 @@ class MirrorSettingsTest {
 
         assertEquals("", steps.with("--exclude-settings ACL.DENY.WRITE.*").promote());
         assertEquals(Set.of(acl(READS_PAYMENTS), acl(grant)), onCopy());
+    }
+
+    @Test
+    void excludedDenialOfWritesThatWasCopiedBeforeIsADifference() {
+        add("ALLOW WRITE shop TOPIC shop-orders", "DENY WRITE shop TOPIC shop-orders");
+        steps.runUntilEqual();
+
+        assertMentions(
+                "closes the copy to producers",
+                steps.with("--exclude-settings ACL.DENY.WRITE.*").promote());
+    }
+
+    @Test
+    void excludedDenialOfWritesStillWithholdsTheGrantForEveryone() {
+        add("ALLOW WRITE * TOPIC shop-orders", "DENY WRITE test TOPIC shop-orders");
+        MirrorSteps withoutTest = steps.with("--exclude-settings .*User:test.*");
+
+        withoutTest.run();
+
+        withoutTest.awaitHealth("MIRROR_INCOMPLETE", "since the copy would lack ACL DENY WRITE");
+        assertEquals(Set.of(acl(READS_PAYMENTS)), onCopy());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ALLOW READ app TOPIC shop-orders, ALLOW READ app TOPIC shop-payments, false",
+        "ALLOW READ * TOPIC shop-orders, ALLOW READ other TOPIC shop-payments, false",
+        "ALLOW READ app TOPIC shop-orders, ALLOW READ other TOPIC shop-payments, true"
+    })
+    void revocationIsADifferenceUntilItsUserHasMoved(String promoted, String mirrored, boolean hasMoved) {
+        String revoked = "ALLOW WRITE app TRANSACTIONAL_ID till";
+        add(promoted, mirrored, revoked);
+        steps.runUntilEqual();
+        assertEquals("", steps.with("--topics shop-orders").promote());
+
+        remove(revoked);
+
+        String problems = steps.with("--topics shop-payments").promote();
+        assertEquals(hasMoved, problems.isEmpty(), problems);
+    }
+
+    @Test
+    void grantDoesNotReachAShareGroupOfALocalTopic() {
+        copy.createTopic("mails", 1, 3);
+        calls.untilAccepted(QueueServiceGrpc.getCreateQueueMethod(), "group: 'mailers' topic: 'mails'");
+        add("ALLOW READ eve GROUP *");
+
+        assertMentions("group mailers, which has moved", steps.problems(Mirror::plan));
     }
 
     /** It has closed this cluster before a failback, and now closes the source. */

@@ -276,6 +276,119 @@ class MirrorVerdictTest {
     }
 
     @Test
+    void queueThatWasResetOnTheCopyIsADifference() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual().process().kill();
+
+        resetQueue(9);
+
+        assertMentions("offset 5 at the source, offset 9 on the copy", steps.problems(Mirror::verify));
+        assertEquals("", steps.promote());
+        assertEquals(5, queueStart());
+    }
+
+    @Test
+    void queueBelowTheLogStartIsNoDifference() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual();
+
+        source.log(ORDERS).deleteBefore(7);
+
+        cluster.await("the log start is copied", () -> queueStart() == 7);
+        assertEquals("", steps.promote());
+    }
+
+    @Test
+    void producersMoveFirstAndTheirWorkersFollow() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual();
+        assertEquals("", steps.with("--exclude-groups workers").promote());
+        commit("workers", 10);
+
+        assertMentions("balsa queue reset", steps.promote());
+        resetQueue(10);
+        assertEquals("", steps.promote());
+    }
+
+    @Test
+    void queueThatIsDeletedOnTheCopyReturnsSoon() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual();
+        for (int i = 0; i < 3; i++) {
+            cluster.advance(Duration.ofSeconds(2));
+            var _ = TextCalls.of(cluster).call(QueueServiceGrpc.getDeleteQueueMethod(), "group: 'workers'");
+            cluster.advance(Duration.ofSeconds(4));
+            assertEquals(5, queueStart());
+        }
+    }
+
+    @Test
+    void forcedPromotionNamesThePositionsThatWereSetOnTheCopy() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual().process().kill();
+        copy.commit("billing", "orders", 0, 8);
+        resetQueue(9);
+
+        Command forced = steps.startForcedPromotion();
+
+        assertEquals("", steps.problems(forced));
+        String notes = String.join("\n", forced.result().resultNow().notes());
+        assertMentions("group billing has committed on the copy, and continues at offset 8 of orders-0", notes);
+        assertMentions("workers has been used or reset on the copy, and continues at offset 9 of orders-0", notes);
+    }
+
+    @Test
+    void movedConsumerKeepsTheOffsetsThatItsGroupLosesAtTheSource() {
+        append(RESULTS, 1);
+        source.commit("billing", RESULTS, 1, Map.of());
+        steps.runUntilEqual();
+        copy.commit("billing", "orders", 0, 2);
+        source.deleteGroup("billing");
+        commit("billing", 2);
+        cluster.advance(Duration.ofSeconds(3));
+
+        assertEquals("", steps.with("--topics results").promote());
+        assertEquals(1, copy.committed("billing", "results", 0));
+    }
+
+    @Test
+    void promotedTopicWhoseOptionsAreDeniedIsNotChecked() {
+        steps.runUntilEqual();
+        assertEquals("", steps.with("--topics orders").promote());
+
+        source.deniedOptions().add("orders");
+
+        assertMentions("topic orders", steps.problems(Mirror::plan));
+        assertMentions("topic orders", steps.problems(Mirror::verify));
+        assertMentions("topic orders", steps.promote());
+        assertEquals("", steps.with("--exclude-topics orders").promote());
+    }
+
+    @Test
+    void groupThatIsGoneMayBeNamedIfItIsAlsoExcluded() {
+        steps.runUntilEqual();
+        source.deleteGroup("billing");
+
+        assertEquals("", steps.with("--groups billing --exclude-groups billing").promote());
+    }
+
+    @Test
+    void statusOfOnePromotedTopicShowsThatItWasRecreated() {
+        steps.runUntilEqual();
+        MirrorSteps orders = steps.with("--topics orders");
+        assertEquals("", orders.promote());
+
+        source.createTopic("orders", 1, Map.of());
+
+        cluster.eventually(() -> assertFalse(orders.status().getFirst().isHealthy()));
+    }
+
+    @Test
     void groupFollowsTheSourceAgainOnceItIsDeletedOnTheCopy() {
         steps.runUntilEqual();
         copy.commit("billing", "orders", 0, 10);
@@ -362,6 +475,20 @@ class MirrorVerdictTest {
 
     private void commit(String group, long offset) {
         source.commit(group, ORDERS, offset, Map.of());
+    }
+
+    private void resetQueue(long offset) {
+        TextCalls.of(cluster)
+                .untilAccepted(
+                        QueueServiceGrpc.getResetQueueMethod(), "group: 'workers' topic: 'orders' offset: " + offset);
+    }
+
+    private long queueStart() {
+        return TextCalls.of(cluster)
+                .call(QueueServiceGrpc.getDescribeQueueMethod(), "group: 'workers'")
+                .getQueues(0)
+                .getPartitions(0)
+                .getStartOffset();
     }
 
     private long committed(String group) {

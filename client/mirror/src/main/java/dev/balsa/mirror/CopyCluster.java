@@ -19,6 +19,7 @@ import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.ListQueuesRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
@@ -26,6 +27,7 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.QueueCounts;
 import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
@@ -105,8 +107,8 @@ final class CopyCluster {
         return call(OffsetServiceGrpc.getFetchOffsetsMethod(), request).getOffsetsList();
     }
 
-    /** Returns the queues of a share group from which workers have received records. */
-    List<Queue> usedQueues(String group) {
+    /** Returns the queues of a share group, with all their partitions. */
+    List<Queue> queues(String group) {
         var request = DescribeQueueRequest.newBuilder().setGroup(group).build();
         return tasks.retry(() -> {
             var queues = callOnce("", QueueServiceGrpc.getDescribeQueueMethod(), request)
@@ -114,11 +116,19 @@ final class CopyCluster {
             if (queues.stream().anyMatch(queue -> queue.getUnavailablePartitions() > 0)) {
                 throw MirrorException.unavailable("a queue of the copy is unavailable; see `balsa cluster health`");
             }
-            return queues.stream().filter(queue -> isUsed(queue.getCounts())).toList();
+            return queues;
         });
     }
 
-    private static boolean isUsed(QueueCounts counts) {
+    /** Lists the queues of all share groups, without counts. */
+    List<Queue> queues() {
+        return call(QueueServiceGrpc.getListQueuesMethod(), ListQueuesRequest.getDefaultInstance())
+                .getQueuesList();
+    }
+
+    /** Returns whether workers have received records from a described queue. */
+    static boolean isUsed(Queue queue) {
+        QueueCounts counts = queue.getCounts();
         long unfinished = counts.getLocked() + counts.getDelayed() + counts.getDeadLettering();
         return unfinished + counts.getAccepted() + counts.getDeadLettered() + counts.getDropped() > 0;
     }
@@ -138,14 +148,46 @@ final class CopyCluster {
         return call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance());
     }
 
+    /** Returns whether ACLs deny a look at an arbitrary topic, so that listings may be incomplete. */
+    boolean hidesTopics() {
+        var request = ListOffsetsRequest.newBuilder();
+        request.addPartitionsBuilder().setLatest(true).getTargetBuilder().setTopic(Selection.PROBED_NAME);
+        return call(FetchServiceGrpc.getListOffsetsMethod(), request.build()).getOffsetsList().stream()
+                .anyMatch(listed -> listed.hasError()
+                        && MirrorException.ofCopy(listed.getError()).reason()
+                                == Reason.REASON_TOPIC_AUTHORIZATION_FAILED);
+    }
+
+    /** Like {@link #hidesTopics}, for groups. */
+    boolean hidesGroups() {
+        try {
+            offsets(Selection.PROBED_NAME);
+            return false;
+        } catch (MirrorException e) {
+            if (e.reason() != Reason.REASON_GROUP_AUTHORIZATION_FAILED) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
     /** Lists the groups of all coordinators. */
     List<String> groups() {
+        return groups(true);
+    }
+
+    /** Lists the groups of the coordinators that respond. */
+    List<String> availableGroups() {
+        return groups(false);
+    }
+
+    private List<String> groups(boolean needsAll) {
         return tasks.retry(() -> {
             List<String> groups = new ArrayList<>();
             var request = ListGroupsRequest.newBuilder();
             do {
                 var page = callOnce("", GroupServiceGrpc.getListGroupsMethod(), request.build());
-                if (page.getUnreachablePartitionsCount() > 0) {
+                if (needsAll && page.getUnreachablePartitionsCount() > 0) {
                     throw MirrorException.unavailable(
                             "a group coordinator of the copy is unavailable; see `balsa cluster health`");
                 }

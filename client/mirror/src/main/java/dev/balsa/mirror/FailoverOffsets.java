@@ -5,6 +5,7 @@ import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.MirrorQueue;
+import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.Reason;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -23,6 +25,8 @@ import java.util.stream.Gatherers;
  */
 final class FailoverOffsets {
     private record Range(long startOffset, long endOffset) {}
+
+    private static final String SKIPS = ", so it skips records if a test has done that in its name";
 
     private final Tasks tasks;
     private final CopyCluster copy;
@@ -66,13 +70,32 @@ final class FailoverOffsets {
         } catch (MirrorException e) {
             lines.add("not checked: the consumer groups, since " + e.getMessage());
         }
-        for (TopicState topic : topics) {
-            for (MirrorQueue queue : topic.mirror().getQueuesList()) {
-                lines.add("share group " + queue.getGroup() + " receives the records of " + topic.name()
-                        + " again from its last copied start offsets");
-            }
-        }
+        List<MirrorTopic> mirrors = topics.stream().map(TopicState::mirror).toList();
+        List<String> shareGroups = mirrors.stream()
+                .flatMap(mirror -> mirror.getQueuesList().stream().map(MirrorQueue::getGroup))
+                .distinct()
+                .toList();
+        var queues = tasks.forEach(shareGroups, group -> describeQueues(group, mirrors));
+        lines.addAll(queues.values().values());
+        lines.addAll(Texts.errors("not checked: share group ", queues.errors()));
         return lines;
+    }
+
+    private String describeQueues(String group, List<MirrorTopic> mirrors) {
+        List<TopicPartition> copied = new ArrayList<>();
+        List<String> local = new ArrayList<>();
+        GroupPositions.queues(copy, group, mirrors).forEach((partition, stored) -> {
+            long offset = Objects.requireNonNull(stored.position()).offset();
+            if (stored.isLocal() || offset != stored.imported().orElseThrow()) {
+                local.add("offset " + offset + " of " + partition);
+            } else {
+                copied.add(partition);
+            }
+        });
+        List<String> effects = new ArrayList<>();
+        addEffect(effects, "receives the records of ", copied, " again from its last copied start offsets");
+        addEffect(effects, "has been used or reset on the copy, and continues at ", local, SKIPS);
+        return "share group " + group + " " + String.join("; it ", effects);
     }
 
     private List<String> describe(String group) {
@@ -82,10 +105,14 @@ final class FailoverOffsets {
         List<TopicPartition> belowStart = new ArrayList<>();
         List<TopicPartition> beyondEnd = new ArrayList<>();
         List<TopicPartition> unknown = new ArrayList<>();
-        for (FetchedOffset each : imported(group)) {
+        List<String> local = new ArrayList<>();
+        for (FetchedOffset each : offsets(group)) {
             TopicPartition partition = PartitionMessages.fromProto(each.getTarget());
             Range range = ranges.get(partition);
-            if (range == null) {
+            if (!each.getImported()) {
+                local.add("offset " + each.getOffset() + " of " + partition);
+                continue;
+            } else if (range == null) {
                 unknown.add(partition);
                 continue;
             }
@@ -105,6 +132,7 @@ final class FailoverOffsets {
         addEffect(effects, "has no offset yet in ", withoutOffset, ", and starts at the oldest record");
         addEffect(effects, "skips to the log start of ", belowStart, ", since the source has deleted earlier records");
         addEffect(effects, "is beyond the end of ", beyondEnd, ", and continues at the end");
+        addEffect(effects, "has committed on the copy, and continues at ", local, SKIPS);
         addEffect(effects, "cannot be checked in ", unknown, ", which is unavailable");
         return effects.isEmpty() ? List.of() : List.of("group " + group + " " + String.join("; it ", effects));
     }
@@ -115,10 +143,10 @@ final class FailoverOffsets {
         }
     }
 
-    /** Returns the group's offsets and placeholders in the topics, except what clients of the copy have committed. */
-    private List<FetchedOffset> imported(String group) {
+    /** Returns the group's offsets and placeholders in the topics. */
+    private List<FetchedOffset> offsets(String group) {
         return copy.offsets(group).stream()
-                .filter(FetchedOffset::getImported)
+                .filter(each -> each.hasOffset() || each.getImported())
                 .filter(each -> ranges.containsKey(PartitionMessages.fromProto(each.getTarget()))
                         || unavailable.contains(PartitionMessages.fromProto(each.getTarget())))
                 .toList();
@@ -149,7 +177,8 @@ final class FailoverOffsets {
     private List<TopicPartition> correct(String group) {
         List<OffsetCommit> commits = new ArrayList<>();
         List<TopicPartition> failed = new ArrayList<>();
-        for (FetchedOffset each : imported(group)) {
+        for (FetchedOffset each :
+                offsets(group).stream().filter(FetchedOffset::getImported).toList()) {
             TopicPartition partition = PartitionMessages.fromProto(each.getTarget());
             Range range = ranges.get(partition);
             if (range == null) {

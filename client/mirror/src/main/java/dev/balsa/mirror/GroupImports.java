@@ -88,7 +88,9 @@ record GroupImports(CopyCluster copy, Map<String, TopicState> topics) {
             request.addStartOffsets(
                     wanted != null
                             ? wanted.offset()
-                            : present == null ? 0 : present.imported().orElseThrow());
+                            : present == null
+                                    ? 0
+                                    : Objects.requireNonNull(present.position()).offset());
             if (present != null) {
                 request.setExpectedQueueId(present.version());
             }

@@ -30,14 +30,25 @@ final class GroupPositions {
      * @param version the time of a commit or the id of a queue, which an import must name
      * @param imported the offset that a mirror last stored
      * @param isLocal whether a client of the copy has committed it, or workers have used the queue
+     * @param isKept whether it stays if the source lacks it. A consumer that has moved commits only in the topics that
+     *     have new records, but needs all its offsets.
      */
-    record Stored(@Nullable Position position, long version, OptionalLong imported, boolean isLocal) {
-        static Stored of(FetchedOffset offset) {
+    record Stored(@Nullable Position position, long version, OptionalLong imported, boolean isLocal, boolean isKept) {
+        static Stored of(FetchedOffset offset, boolean hasGroupMoved) {
             return new Stored(
                     offset.hasOffset() ? new Position(offset.getOffset(), offset.getMetadata()) : null,
                     offset.getCommittedAtMs(),
                     offset.hasImportedOffset() ? OptionalLong.of(offset.getImportedOffset()) : OptionalLong.empty(),
-                    offset.hasOffset() && !offset.getImported());
+                    GroupPositions.isLocal(offset),
+                    hasGroupMoved && offset.hasOffset());
+        }
+
+        /** Returns where a queue is now. Workers and resets change its position, but expired records do not. */
+        Stored continuedTo(QueuePartition now, boolean isUsed) {
+            long withoutExpiry = now.getStartOffset() - now.getCounts().getExpired();
+            return !isUsed && imported.equals(OptionalLong.of(withoutExpiry))
+                    ? this
+                    : new Stored(new Position(now.getStartOffset(), ""), version, imported, isUsed, isKept);
         }
 
         boolean isAt(Position other) {
@@ -86,15 +97,32 @@ final class GroupPositions {
 
     private Map<TopicPartition, Stored> offsets(String group) {
         Map<TopicPartition, Stored> stored = new TreeMap<>();
-        for (FetchedOffset each : context.copy().offsets(group)) {
+        List<FetchedOffset> offsets = context.copy().offsets(group);
+        boolean hasMoved = offsets.stream().anyMatch(GroupPositions::isLocal);
+        for (FetchedOffset each : offsets) {
             if (each.hasOffset() || each.getImported()) {
-                stored.put(PartitionMessages.fromProto(each.getTarget()), Stored.of(each));
+                stored.put(PartitionMessages.fromProto(each.getTarget()), Stored.of(each, hasMoved));
             }
         }
         return stored;
     }
 
+    /** Returns whether a client of the copy has committed the offset. */
+    static boolean isLocal(FetchedOffset offset) {
+        return offset.hasOffset() && !offset.getImported();
+    }
+
     private Map<TopicPartition, Stored> queues(String group, Collection<MirrorTopic> mirrors) {
+        return queues(
+                context.copy(),
+                group,
+                mirrors.stream()
+                        .filter(mirror -> topics.contains(mirror.getTopic()))
+                        .toList());
+    }
+
+    /** Returns the positions of a share group in these topics of the copy. */
+    static Map<TopicPartition, Stored> queues(CopyCluster copy, String group, Collection<MirrorTopic> mirrors) {
         Map<TopicPartition, Stored> stored = new TreeMap<>();
         for (MirrorTopic mirror : mirrors) {
             for (MirrorQueue queue : mirror.getQueuesList()) {
@@ -102,17 +130,20 @@ final class GroupPositions {
                     long offset = i < queue.getStartOffsetsCount() ? queue.getStartOffsets(i) : 0;
                     stored.put(
                             new TopicPartition(mirror.getTopic(), i),
-                            new Stored(new Position(offset, ""), queue.getQueueId(), OptionalLong.of(offset), false));
+                            new Stored(
+                                    new Position(offset, ""),
+                                    queue.getQueueId(),
+                                    OptionalLong.of(offset),
+                                    false,
+                                    true));
                 }
             }
         }
-        stored.keySet().removeIf(partition -> !topics.contains(partition.topic()));
-        for (Queue used : stored.isEmpty() ? List.<Queue>of() : context.copy().usedQueues(group)) {
-            for (QueuePartition each : used.getPartitionsList()) {
+        for (Queue queue : stored.isEmpty() ? List.<Queue>of() : copy.queues(group)) {
+            for (QueuePartition each : queue.getPartitionsList()) {
                 stored.computeIfPresent(
-                        new TopicPartition(used.getTopic(), each.getPartition()),
-                        (_, created) -> new Stored(
-                                new Position(each.getStartOffset(), ""), created.version(), created.imported(), true));
+                        new TopicPartition(queue.getTopic(), each.getPartition()),
+                        (_, created) -> created.continuedTo(each, CopyCluster.isUsed(queue)));
             }
         }
         return stored;
@@ -150,7 +181,8 @@ final class GroupPositions {
             Stored stored = copy.get(partition);
             boolean isPromoted = isPromoted(partition);
             if (wanted == null || stored == null) {
-                return wanted == null && (stored == null || isPromoted || moved.contains(partition.topic()));
+                return wanted == null
+                        && (stored == null || stored.isKept() || isPromoted || moved.contains(partition.topic()));
             } else if (isPromoted) {
                 // The group may have continued on the copy, but not at the source.
                 return stored.isAt(wanted) || stored.imported().equals(OptionalLong.of(wanted.offset()));

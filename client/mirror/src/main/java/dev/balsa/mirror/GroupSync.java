@@ -178,13 +178,22 @@ final class GroupSync {
         return new Snapshot(nowMs, imports, groups, listed, source, stored, changed, cut);
     }
 
-    /** A consumer group that an operator has deleted on the copy gets its offsets again in this round. */
+    /** A group that an operator has deleted on the copy gets its positions again in this round. */
     private void forgetDeletedOnCopy() {
+        Map<String, Set<String>> queues = new TreeMap<>();
+        topics.forEach(topic -> topic.mirror()
+                .getQueuesList()
+                .forEach(queue -> queues.computeIfAbsent(queue.getGroup(), _ -> new HashSet<>())
+                        .add(topic.name())));
+        upToDate.removeIf(name -> shareGroups.contains(name)
+                && known.getOrDefault(name, Map.of()).keySet().stream()
+                        .anyMatch(each -> !queues.getOrDefault(name, Set.of()).contains(each.topic())));
         Set<String> expected = new HashSet<>(upToDate);
         expected.removeAll(shareGroups);
         expected.removeIf(name -> known.getOrDefault(name, Map.of()).isEmpty());
         if (!expected.isEmpty()) {
-            context.copy().groups().forEach(expected::remove);
+            // The groups of an unavailable coordinator are read again too, and then fail one by one.
+            context.copy().availableGroups().forEach(expected::remove);
             upToDate.removeAll(expected);
         }
     }
@@ -335,10 +344,6 @@ final class GroupSync {
             shareGroups.add(name);
             stored = withPlaceholders(positions, group, source.keySet(), stored);
         }
-        if (!snapshot.listed().contains(name) && !stored.isEmpty() && hasMoved(name)) {
-            known.remove(name);
-            return null;
-        }
         Set<String> moved = GroupPositions.movedTopics(stored);
         List<TopicPartition> local = new ArrayList<>();
         List<TopicPartition> beyond = new ArrayList<>();
@@ -357,6 +362,11 @@ final class GroupSync {
                 (position.offset() > ends.getOrDefault(partition, -1L) ? beyond : changed).add(partition);
             }
         }
+        // The group may have moved while the snapshot was waiting.
+        if (!source.keySet().containsAll(changed)
+                && context.copy().offsets(name).stream().anyMatch(GroupPositions::isLocal)) {
+            changed.retainAll(source.keySet());
+        }
         snapshot.imports().store(group, changed, source, stored);
         if (!kept.isEmpty()) {
             known.putIfAbsent(name, source);
@@ -374,12 +384,6 @@ final class GroupSync {
             upToDate.add(name);
         }
         return null;
-    }
-
-    /** A consumer that has moved commits only in the topics that have new records, but needs all its offsets. */
-    private boolean hasMoved(String group) {
-        return context.copy().offsets(group).stream()
-                .anyMatch(each -> Stored.of(each).isLocal());
     }
 
     /** Adds the queues that have been created at offset 0 while the snapshot was waiting. */

@@ -35,9 +35,6 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 
 /** The ACLs, quotas and identities of a {@link KafkaSource}. */
 record KafkaSecurity(Admin admin, KafkaCalls calls) {
-    /** Only a principal that may describe every resource of a type learns that none has this name. */
-    private static final String PROBED_NAME = "0-balsa-mirror-probe";
-
     /** Returns nothing if the source has no authorizer. */
     Optional<Source.Acls> acls() {
         return calls.find(
@@ -124,21 +121,23 @@ record KafkaSecurity(Admin admin, KafkaCalls calls) {
 
     Set<Tally.Subject> hiddenSubjects() {
         Set<Tally.Subject> hidden = EnumSet.noneOf(Tally.Subject.class);
-        if (isDenied(admin.describeTopics(List.of(PROBED_NAME)).allTopicNames())) {
+        if (isDenied(admin.describeTopics(List.of(Selection.PROBED_NAME)).allTopicNames())) {
             hidden.add(Tally.Subject.TOPICS);
         }
         var cluster = admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
         if (!calls.find(cluster.authorizedOperations(), _ -> false)
                         .orElse(Set.of())
                         .contains(AclOperation.DESCRIBE)
-                && isDenied(admin.listConsumerGroupOffsets(PROBED_NAME).all())) {
+                && isDenied(
+                        admin.listConsumerGroupOffsets(Selection.PROBED_NAME).all())) {
             hidden.add(Tally.Subject.GROUPS);
         }
         return hidden;
     }
 
     boolean hidesTransactions() {
-        return isDenied(admin.describeTransactions(List.of(PROBED_NAME)).all());
+        return isDenied(
+                admin.describeTransactions(List.of(Selection.PROBED_NAME)).all());
     }
 
     private boolean isDenied(KafkaFuture<?> probe) {

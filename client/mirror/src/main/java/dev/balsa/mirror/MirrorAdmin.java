@@ -75,7 +75,8 @@ public final class MirrorAdmin {
             return assessment.finish();
         }
         List<String> consequences = consequences(topics);
-        confirm.accept(consequences);
+        List<String> hidden = hidden();
+        confirm.accept(Stream.concat(consequences.stream(), hidden.stream()).toList());
         consequences.forEach(assessment::note);
         if (!mirrors.isEmpty()) {
             // The confirmation may have taken minutes.
@@ -83,6 +84,7 @@ public final class MirrorAdmin {
         }
         // Also for topics that were promoted already, by a command that may have died just afterwards.
         new FailoverOffsets(tasks, copy, topics).correct(assessment);
+        hidden.forEach(assessment::fail);
         topics.forEach(topic -> assessment.add(
                 topic.mirror(),
                 topic.isPromoted() ? Findings.Action.ALREADY_PROMOTED : Findings.Action.PROMOTED,
@@ -118,6 +120,38 @@ public final class MirrorAdmin {
         lines.add(
                 "a group whose first commit no mirror has seen is unknown here, and starts where its auto.offset.reset says");
         return lines;
+    }
+
+    /** Returns a line for each part of the selection that the copy's ACLs may hide, and that is thus left as it is. */
+    private List<String> hidden() {
+        var principal = copy.principal();
+        List<String> lines = new ArrayList<>();
+        if (!principal.getRestricted()) {
+            return lines;
+        }
+        String name = principal.getPrincipal();
+        if (settings.topics().containsAnyName() && copy.hidesTopics()) {
+            lines.add("the copy may hide mirror topics, which stay read-only" + remedy(name, "DESCRIBE", "topics"));
+        }
+        try {
+            Selection groups = settings.groups();
+            if (copy.hidesGroups()) {
+                List<String> unmatched = groups.unmatched(copy.groups());
+                if (groups.containsAnyName() || !unmatched.isEmpty()) {
+                    lines.add("the copy may hide groups, which may then skip records"
+                            + (unmatched.isEmpty() ? "" : ", and none matches --groups " + String.join(",", unmatched))
+                            + remedy(name, "READ", "groups"));
+                }
+            }
+        } catch (MirrorException e) {
+            lines.add("not checked: whether the copy hides groups, since " + e.getMessage());
+        }
+        return lines;
+    }
+
+    private static String remedy(String principal, String operation, String subject) {
+        return "; allow %s %s on all %s and repeat this command, or name them with --%s"
+                .formatted(principal, operation, subject, subject);
     }
 
     static void promote(CopyCluster copy, List<TopicState> topics, Function<PartitionState, Long> endOffset) {

@@ -1,12 +1,11 @@
 package dev.balsa.mirror;
 
-import dev.balsa.mirror.GroupPositions.Stored;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.GetPrincipalResponse;
-import dev.balsa.proto.v1.MirrorQueue;
 import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.TopicMetadata;
 import java.util.Collection;
 import java.util.HashMap;
@@ -54,14 +53,6 @@ final class Ownership {
         local.addAll(topics.withheld());
         local.removeAll(mirrored);
         planned.stream().filter(name -> !promoted.contains(name)).forEach(local::remove);
-        for (MirrorTopic mirror : mirrors.topics().values()) {
-            for (MirrorQueue queue : mirror.getQueuesList()) {
-                shareGroups.add(queue.getGroup());
-                if (local.contains(mirror.getTopic())) {
-                    movedGroups.put(queue.getGroup(), true);
-                }
-            }
-        }
     }
 
     String token() {
@@ -108,13 +99,42 @@ final class Ownership {
         if (promoted.isEmpty()) {
             return null;
         }
-        String user = quota.entity().getUser();
-        // Only enforced ACLs tell who uses a topic.
-        boolean areUsersKnown = !user.isEmpty()
+        return areClientsKnown(quota)
+                ? claimOfUser("User:" + quota.entity().getUser())
+                : "it may apply to the clients of a promoted topic";
+    }
+
+    /** Only enforced ACLs tell who uses a topic. */
+    private boolean areClientsKnown(Setting.Quota quota) {
+        return !quota.entity().getUser().isEmpty()
                 && context.settings().copiesAcls()
                 && principal().getAclsEnforced()
                 && promoted.stream().allMatch(topic -> grants().stream().anyMatch(acl -> acl.covers(topic)));
-        return areUsersKnown ? claimOfUser("User:" + user) : "it may apply to the clients of a promoted topic";
+    }
+
+    /**
+     * Returns whether a quota, or an ACL on transactional ids or the cluster, may apply to clients that have yet to
+     * move, even if it is {@linkplain #claim claimed}.
+     */
+    boolean mayApplyAtSource(Setting setting) {
+        return !context.activeTopics().isEmpty()
+                && switch (setting) {
+                    case Setting.Acl acl -> !hasUserMoved(acl.entry().getPrincipal());
+                    case Setting.Quota quota ->
+                        !areClientsKnown(quota)
+                                || !hasUserMoved("User:" + quota.entity().getUser());
+                    case Setting.GroupOption _ -> false;
+                };
+    }
+
+    /** Returns whether ACLs that name the principal allow it a promoted topic, and none allows it a selected mirror. */
+    private boolean hasUserMoved(String principal) {
+        return grants().stream()
+                        .anyMatch(acl -> acl.entry().getPrincipal().equals(principal)
+                                && promoted.stream().anyMatch(acl::covers))
+                && grants().stream()
+                        .filter(acl -> acl.appliesTo(principal) || principal.equals(Setting.Acl.ANY_USER))
+                        .noneMatch(acl -> context.activeTopics().stream().anyMatch(topic -> acl.covers(topic.name())));
     }
 
     private List<Setting.Acl> grants() {
@@ -163,6 +183,12 @@ final class Ownership {
     private @Nullable String claimOfGroups(Predicate<String> isCovered) {
         if (groups == null) {
             groups = new TreeSet<>(context.copy().groups());
+            for (Queue queue : context.copy().queues()) {
+                shareGroups.add(queue.getGroup());
+                if (local.contains(queue.getTopic())) {
+                    movedGroups.put(queue.getGroup(), true);
+                }
+            }
             groups.addAll(shareGroups);
         }
         List<String> covered = groups.stream().filter(isCovered).toList();
@@ -178,10 +204,9 @@ final class Ownership {
 
     private boolean hasMoved(String group) {
         if (shareGroups.contains(group)) {
-            return !context.copy().usedQueues(group).isEmpty();
+            return context.copy().queues(group).stream().anyMatch(CopyCluster::isUsed);
         }
         return context.copy().offsets(group).stream()
-                .anyMatch(each -> local.contains(each.getTarget().getTopic())
-                        || Stored.of(each).isLocal());
+                .anyMatch(each -> local.contains(each.getTarget().getTopic()) || GroupPositions.isLocal(each));
     }
 }

@@ -76,14 +76,18 @@ final class Reconciliation {
         seen.addAll(source.keySet());
         List<Setting.Acl> omittedDenials = new ArrayList<>();
         for (Setting setting : source.values()) {
-            if (setting instanceof Setting.Acl acl && acl.isDenial() && !follow(acl) && !isDeclaredClosing(acl)) {
+            if (setting instanceof Setting.Acl acl && acl.isDenial() && !follow(acl)) {
                 omittedDenials.add(acl);
+            } else if (setting instanceof Setting.Acl acl && closesCopy(acl)) {
+                differs(
+                        acl,
+                        " closes the copy to producers, since it was copied before it was left out; restart the mirror with this --exclude-settings and remove it from the copy, or if it is meant to last, do not leave it out");
             }
         }
         for (Setting setting : source.values()) {
             Setting.Acl denial = setting instanceof Setting.Acl acl
                     ? omittedDenials.stream()
-                            .filter(each -> each.limits(acl))
+                            .filter(each -> each.limits(acl) && !isDeclaredClosing(each, acl))
                             .findFirst()
                             .orElse(null)
                     : null;
@@ -106,9 +110,25 @@ final class Reconciliation {
         return context.settings().settings().contains(name);
     }
 
-    /** By excluding a denial of writes that could be copied, the operator says that it only closes the source. */
-    private boolean isDeclaredClosing(Setting.Acl denial) {
-        return denial.deniesWrites() && !isIncluded(denial.name()) && denial.obstacle(sides.principal()) == null;
+    /**
+     * By excluding a user's denial of writes that could be copied, but not that user's grant, the operator says that
+     * the denial only closes the source.
+     */
+    private boolean isDeclaredClosing(Setting.Acl denial, Setting.Acl grant) {
+        return denial.deniesWrites()
+                && !isIncluded(denial.name())
+                && denial.obstacle(sides.principal()) == null
+                && isIncluded(grant.name())
+                && grant.entry().getPrincipal().equals(denial.entry().getPrincipal());
+    }
+
+    private boolean closesCopy(Setting.Acl denial) {
+        return copy.containsKey(denial.name())
+                && source.values().stream()
+                        .anyMatch(setting -> setting instanceof Setting.Acl grant
+                                && isDeclaredClosing(denial, grant)
+                                && denial.limits(grant))
+                && concernsSelection(denial);
     }
 
     private Ownership ownership() {
@@ -209,7 +229,7 @@ final class Reconciliation {
             return ownership()
                     .isAnyAtSource(sides.groups().stream().filter(acl::covers).toList());
         }
-        return ownership().claim(setting) == null;
+        return ownership().claim(setting) == null || ownership().mayApplyAtSource(setting);
     }
 
     private static boolean isOnTopics(Setting setting) {

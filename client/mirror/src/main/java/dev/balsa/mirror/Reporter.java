@@ -120,7 +120,7 @@ final class Reporter {
                         || topic.lossCause() != null
                         || topic.partitions().stream()
                                 .anyMatch(each -> each.source().endOffset() >= 0))
-                .map(topic -> report(topic, topic.isPromoted() != hasMirrors ? warning : ""))
+                .map(topic -> report(topic, topic.isPromoted() != hasMirrors ? warning : ownWarning(topic)))
                 .toList();
         for (int next = 0; next < reports.size(); ) {
             var request = ReportMirrorsRequest.newBuilder();
@@ -131,6 +131,14 @@ final class Reporter {
             context.copy().callOnce("", MirrorServiceGrpc.getReportMirrorsMethod(), request.build());
         }
         return reports.size();
+    }
+
+    private String ownWarning(TopicState topic) {
+        return lastingWarnings().stream()
+                .filter(text -> text.startsWith("topic " + topic.name() + ": "))
+                .findFirst()
+                .map(Reporter::shortened)
+                .orElse("");
     }
 
     private MirrorReport report(TopicState topic, String warning) {

@@ -12,15 +12,25 @@ import java.util.regex.Pattern;
 public record Selection(List<Pattern> included, List<Pattern> excluded) {
     public static final Selection ALL = new Selection(List.of(), List.of());
 
+    /** Only a principal that may describe every resource of a type learns that none has this name. */
+    static final String PROBED_NAME = "0-balsa-mirror-probe";
+
     boolean contains(String name) {
         return (included.isEmpty() || matches(included, name)) && !matches(excluded, name);
     }
 
-    /** Returns the included patterns that match none of these names. */
+    /** Returns whether it selects names that nobody has thought of, rather than certain names or prefixes. */
+    boolean containsAnyName() {
+        boolean excludesAll = matches(excluded, PROBED_NAME) && matches(excluded, "z");
+        return (included.isEmpty() || matches(included, PROBED_NAME)) && !excludesAll;
+    }
+
+    /** Returns the included patterns that match none of these names, except those that are also excluded. */
     List<String> unmatched(Collection<String> names) {
         return included.stream()
                 .filter(pattern -> names.stream().noneMatch(pattern.asMatchPredicate()))
                 .map(Pattern::pattern)
+                .filter(pattern -> !matches(excluded, pattern))
                 .toList();
     }
 

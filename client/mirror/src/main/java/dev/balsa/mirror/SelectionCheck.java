@@ -17,6 +17,11 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
                 assessment.note("topic " + topic.name() + " is promoted, and the source no longer has it");
             } else if (topic.lossCause() != null) {
                 assessment.differs(Subject.TOPICS, topic.name(), "topic " + topic.name() + ": " + topic.lossCause());
+            } else if (topic.isPromoted() && topics.readError(topic.name()) instanceof MirrorException error) {
+                assessment.notChecked(
+                        Subject.TOPICS,
+                        topic.name(),
+                        "topic " + topic.name() + ": " + error.getMessage() + "; " + PromotedTopics.EXCLUDE);
             }
         }
         context.tasks().retryRun(() -> checkPatterns(assessment));
@@ -24,8 +29,8 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
 
     /** Fails for a pattern that matches nothing, and for a selection of all that the source may limit. */
     void checkPatterns(Assessment assessment) {
-        boolean namesAll = !context.settings().topics().included().isEmpty()
-                && !context.settings().groups().included().isEmpty();
+        boolean namesAll = !context.settings().topics().containsAnyName()
+                && !context.settings().groups().containsAnyName();
         Set<Subject> hidden = namesAll ? Set.of() : context.source().hiddenSubjects();
         List<String> topicNames = Stream.concat(topics.sourceNames().stream(), context.topics().keySet().stream())
                 .toList();
@@ -50,7 +55,7 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
                     "nothing at the source matches " + option + " " + pattern
                             + "; correct or remove the pattern, or allow the mirror DESCRIBE there");
         }
-        if (selection.included().isEmpty() && hidden.contains(subject)) {
+        if (selection.containsAnyName() && hidden.contains(subject)) {
             assessment.notListed(
                     subject,
                     "the source may hide " + subject.label() + " from the mirror; allow it DESCRIBE on all "

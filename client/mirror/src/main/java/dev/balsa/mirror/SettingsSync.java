@@ -115,11 +115,12 @@ final class SettingsSync {
                                 name
                                         + " is not copied: Balsa has no such resource or operation; leave it out with --exclude-settings"));
         selected.stream()
-                .filter(Setting.Acl::deniesWrites)
+                .filter(acl ->
+                        acl.deniesWrites() && context.settings().settings().contains(acl.name()))
                 .forEach(
                         acl -> result.note(
                                 acl.name()
-                                        + " is copied like any other; if it only closes the source, leave it out with --exclude-settings"));
+                                        + " is copied like any other; if it only closes the source, leave it out with --exclude-settings, also in `balsa mirror run`"));
         if (!principal.getAclsEnforced() && !selected.isEmpty()) {
             result.note("the copy does not enforce ACLs; set authorization.enable=true on its brokers");
         }

@@ -196,6 +196,12 @@ final class TopicSync {
                 .toList();
     }
 
+    /** Returns why the last discovery could not read a topic or its options at the source, or null. */
+    @Nullable
+    MirrorException readError(String name) {
+        return described.errors().getOrDefault(name, options.errors().get(name));
+    }
+
     boolean existsOnCopy(String name) {
         return onCopy.contains(name);
     }
