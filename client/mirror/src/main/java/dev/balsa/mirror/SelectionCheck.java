@@ -13,11 +13,12 @@ record SelectionCheck(MirrorContext context, TopicSync topics) {
     void run(Assessment assessment) {
         assessment.select(Subject.TOPICS, topics.selected());
         for (TopicState topic : context.topics().values()) {
+            MirrorException error = topics.readError(topic.name());
             if (topic.isPromoted() && !topics.selected().contains(topic.name())) {
                 assessment.note("topic " + topic.name() + " is promoted, and the source no longer has it");
             } else if (topic.lossCause() != null) {
                 assessment.differs(Subject.TOPICS, topic.name(), "topic " + topic.name() + ": " + topic.lossCause());
-            } else if (topic.isPromoted() && topics.readError(topic.name()) instanceof MirrorException error) {
+            } else if (topic.isPromoted() && error != null) {
                 assessment.notChecked(
                         Subject.TOPICS,
                         topic.name(),
