@@ -55,9 +55,13 @@ abstract class CopyCommand implements Callable<Integer> {
         return new Selection(topics, excludedTopics);
     }
 
+    Selection groups() {
+        return Selection.ALL;
+    }
+
     final <T> T withAdmin(ThreadScheduler scheduler, Function<MirrorAdmin, T> command) throws IOException {
         var settings = new MirrorSettings(
-                topics(), Selection.ALL, false, false, MirrorSettings.Writes.DEFAULT, MirrorSettings.Tuning.DEFAULT);
+                topics(), groups(), false, false, MirrorSettings.Writes.DEFAULT, MirrorSettings.Tuning.DEFAULT);
         try (var transport = new GrpcTransport(connection.connect(terminal))) {
             return command.apply(new MirrorAdmin(scheduler, transport, settings));
         }

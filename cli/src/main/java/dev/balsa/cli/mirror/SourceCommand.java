@@ -103,11 +103,16 @@ abstract class SourceCommand extends CopyCommand {
         return connection.connect(terminal);
     }
 
+    @Override
+    final Selection groups() {
+        return new Selection(groups, excludedGroups);
+    }
+
     final <T> T withMirror(ThreadScheduler scheduler, Function<Mirror, T> command) throws IOException {
         var writes = new MirrorSettings.Writes(rateLimit, compression, replicationFactor, Set.copyOf(acceptedGaps));
         var settings = new MirrorSettings(
                 topics(),
-                new Selection(groups, excludedGroups),
+                groups(),
                 new Selection(List.of(), excludedSettings),
                 acls,
                 quotas,
