@@ -19,7 +19,7 @@ public record Selection(List<Pattern> included, List<Pattern> excluded) {
         return (included.isEmpty() || matches(included, name)) && !matches(excluded, name);
     }
 
-    /** Returns whether it selects names that nobody has thought of, rather than certain names or prefixes. */
+    /** Returns whether it selects arbitrary names, rather than only certain names or prefixes. */
     boolean containsAnyName() {
         boolean excludesAll = matches(excluded, PROBED_NAME) && matches(excluded, "z");
         return (included.isEmpty() || matches(included, PROBED_NAME)) && !excludesAll;
