@@ -14,6 +14,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Mirror;
 import dev.balsa.mirror.Tally;
 import dev.balsa.mirror.TopicStatus;
+import dev.balsa.proto.v1.DescribeQueueRequest;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
@@ -340,6 +341,19 @@ class MirrorVerdictTest {
         String notes = String.join("\n", forced.result().resultNow().notes());
         assertMentions("group billing has committed on the copy, and continues at offset 8 of orders-0", notes);
         assertMentions("workers has been used or reset on the copy, and continues at offset 9 of orders-0", notes);
+    }
+
+    @Test
+    void forcedPromotionFailsForAQueueThatItCannotRead() {
+        source.createShareGroup("workers");
+        commit("workers", 5);
+        steps.runUntilEqual().process().kill();
+
+        Command forced = steps.startForcedPromotion();
+        forced.process().loseResponses(request -> request instanceof DescribeQueueRequest ? 0 : -1);
+
+        assertMentions("not checked for share group workers", steps.problems(forced));
+        steps.forcePromotion();
     }
 
     @Test

@@ -70,15 +70,19 @@ final class FailoverOffsets {
         } catch (MirrorException e) {
             lines.add("not checked: the consumer groups, since " + e.getMessage());
         }
+        var queues = describeQueues();
+        lines.addAll(queues.values().values());
+        lines.addAll(Texts.errors("not checked: share group ", queues.errors()));
+        return lines;
+    }
+
+    private Lookup<String, String> describeQueues() {
         List<MirrorTopic> mirrors = topics.stream().map(TopicState::mirror).toList();
         List<String> shareGroups = mirrors.stream()
                 .flatMap(mirror -> mirror.getQueuesList().stream().map(MirrorQueue::getGroup))
                 .distinct()
                 .toList();
-        var queues = tasks.forEach(shareGroups, group -> describeQueues(group, mirrors));
-        lines.addAll(queues.values().values());
-        lines.addAll(Texts.errors("not checked: share group ", queues.errors()));
-        return lines;
+        return tasks.forEach(shareGroups, group -> describeQueues(group, mirrors));
     }
 
     private String describeQueues(String group, List<MirrorTopic> mirrors) {
@@ -160,6 +164,9 @@ final class FailoverOffsets {
     void correct(Assessment assessment) {
         String remedy =
                 "; the topics are promoted, but repeat this command before such a group starts, or it may skip records";
+        var queues = describeQueues();
+        Texts.errors("the offsets were not checked for share group ", queues.errors())
+                .forEach(line -> assessment.fail(line + remedy));
         try {
             var corrected = tasks.forEach(copy.groups(), this::correct);
             corrected.values().forEach((group, partitions) -> {
