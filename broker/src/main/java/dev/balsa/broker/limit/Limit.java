@@ -12,12 +12,13 @@ public enum Limit {
     CONNECTIONS(
             Unit.COUNT,
             Effect.REJECTION,
-            "close unused clients, or raise max.connections, the open file limit of the process and its memory"),
+            "close unused clients, for example with `balsa cluster disconnect`, or raise max.connections, the open file limit of the process and its memory"),
     HTTP_CALLS(Unit.COUNT, Effect.REJECTION, "send fewer calls at once, or raise the heap and the open file limit"),
     HTTP_WAITING_CALLS(
             Unit.COUNT,
             Effect.REJECTION,
             "spread HTTP consumers over the brokers, or raise the heap and the open file limit"),
+    SUBSCRIPTIONS(Unit.COUNT, Effect.NOTICE, "close unused subscriptions, or read with Fetch instead"),
     REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
     PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics or, for up to 100,000, raise the heap of every node"),
     METADATA_MEMORY(
@@ -60,7 +61,10 @@ public enum Limit {
     SHARE_SESSIONS(Unit.BYTES, Effect.REJECTION, "close unused share consumers, or raise the heap"),
     LISTING_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "ask for less at a time, or raise the heap"),
     HEAP(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
-    REQUEST_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap");
+    REQUEST_MEMORY(
+            Unit.BYTES,
+            Effect.THROTTLING,
+            "keep fewer calls open, end those of one client with `balsa cluster disconnect`, or raise the heap");
 
     /** The key of the limit's id in {@link Failure#metadata}. */
     static final String METADATA_KEY = "limit";
@@ -74,7 +78,9 @@ public enum Limit {
     public enum Effect {
         /** Requests wait or are retried, and the use falls without an operator. Never reported. */
         BACKPRESSURE,
-        /** Only an operator's commands fail, or another check reports the exhaustion. At most a warning. */
+        /** The same, but a client can keep its use. A warning while one holder is near its fair share. */
+        THROTTLING,
+        /** Only an operator's commands fail, another check reports it, or clients can do without. A warning. */
         NOTICE,
         /** New clients are rejected. A warning at first, then a problem. */
         REJECTION

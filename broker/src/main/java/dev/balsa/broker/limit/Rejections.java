@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /** Counts the requests that limits have rejected. Thread-safe. */
 public final class Rejections {
     private final AtomicLongArray counts = new AtomicLongArray(Limit.values().length);
+    private final AtomicLongArray evictions = new AtomicLongArray(Limit.values().length);
 
     /** Counts the failure if it comes from {@link Limit#failure}, and returns it. */
     public Failure count(Failure failure) {
@@ -21,8 +22,15 @@ public final class Rejections {
         counts.incrementAndGet(limit.ordinal());
     }
 
+    /** Counts a call or a connection that was closed to make room for another. */
+    @SuppressWarnings("EnumOrdinal")
+    public void countEviction(Limit limit) {
+        evictions.incrementAndGet(limit.ordinal());
+    }
+
     @SuppressWarnings("EnumOrdinal")
     public LimitUsage usage(Limit limit, long used, long max) {
-        return new LimitUsage(limit, used, max, counts.get(limit.ordinal()));
+        return new LimitUsage(
+                limit, used, max, counts.get(limit.ordinal()), evictions.get(limit.ordinal()), Holding.NONE);
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.api.access;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AuditLog;
@@ -140,6 +141,15 @@ public final class Access {
     /** The same principal's rights under other ACLs. */
     public Access asOf(SecurityImage other) {
         return new Access(context, other, enforcement, isAudited, audit);
+    }
+
+    /**
+     * The holder of state that the request creates and that outlives its connection. Without authorization, that of
+     * anonymous clients is {@link dev.balsa.broker.limit.FairShares#ANONYMOUS}, which no share limits.
+     */
+    public String owner() {
+        String name = context.principal().name();
+        return isRestricted() ? Holder.of(name, "").name() : name;
     }
 
     public RequestContext context() {

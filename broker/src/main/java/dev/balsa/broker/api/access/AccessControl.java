@@ -6,6 +6,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataListener;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -125,6 +126,25 @@ public final class AccessControl implements MetadataListener {
             requireUnexpired(principal, wallClock);
         }
         return new Access(context, security, enforcement, settings.enforcement() != Enforcement.OFF, audit);
+    }
+
+    /**
+     * Returns the party to which a request's use of shared resources counts. Never blocks.
+     *
+     * @param isAdministrative whether the request inspects or changes the cluster, rather than moves records
+     */
+    public Holder holder(Principal principal, String host, String listener, boolean isAdministrative) {
+        boolean isAnonymous = principal.equals(Principal.ANONYMOUS);
+        if (isAnonymous && host.isEmpty()) {
+            return Holder.BROKER;
+        }
+        Holder holder = isAnonymous && !settings.isEnabled()
+                ? Holder.ofAddress(host, listener)
+                : Holder.of(principal.name(), host);
+        boolean mayUseReserve = isAdministrative
+                && (enforcement(principal) != Enforcement.ON
+                        || current().allows(principal.name(), host, AclOperation.DESCRIBE, Resource.CLUSTER));
+        return mayUseReserve ? holder.asAdministrator() : holder;
     }
 
     private Enforcement enforcement(Principal principal) {
