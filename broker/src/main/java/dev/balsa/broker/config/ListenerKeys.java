@@ -59,6 +59,7 @@ public final class ListenerKeys {
 
     /** The options that can be set for one listener. */
     public static final SortedMap<String, ConfigKey<?>> PER_LISTENER = ConfigKey.byName(Stream.of(
+            BrokerKeys.MAX_CONNECTIONS,
             ConnectionKeys.MAX_IDLE_MS,
             ConnectionKeys.KEEPALIVE_TIME_MS,
             ConnectionKeys.KEEPALIVE_INTERVAL_MS,

@@ -6,6 +6,7 @@ import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
+import dev.balsa.broker.api.admin.DisconnectApi;
 import dev.balsa.broker.api.admin.ElectionApi;
 import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.api.admin.HistoryApi;
@@ -63,6 +64,7 @@ public record BrokerApi(
         GroupFaultApi groupFaults,
         SecurityApi security,
         ClientsApi clients,
+        DisconnectApi disconnects,
         AccessControl access,
         Relay relay,
         MaintenanceApi maintenance) {

@@ -38,7 +38,7 @@ public final class Relay {
     private final PeerCalls peers;
     private final ClientMemory memory;
 
-    /** All relayed requests together may use as much memory as one client connection. */
+    /** The relayed requests of one holder may use as much memory as one client connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
     private final ServiceLoader<Handler> handlers = ServiceLoader.load(Handler.class);
@@ -81,6 +81,8 @@ public final class Relay {
                 request.getClientHost(),
                 call,
                 new MemoryAccount(memory, shares));
+        context.memory()
+                .setHolder(api.access().holder(context.principal(), context.clientHost(), context.listener(), false));
         return Futures.attempt(() -> handler(request.getProtocol())
                         .handle(api, context, request.getPayload().toByteArray()))
                 .whenComplete((_, _) -> context.memory().close())

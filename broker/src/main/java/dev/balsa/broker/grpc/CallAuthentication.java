@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
@@ -15,6 +16,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -25,6 +27,7 @@ import io.grpc.health.v1.HealthGrpc;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
@@ -83,8 +86,8 @@ final class CallAuthentication implements ServerInterceptor {
             noteClient(call, Principal.ANONYMOUS, headers);
             return next.startCall(call, headers);
         }
-        LoginSession session = Objects.requireNonNull(call.getAttributes().get(SESSION));
-        CompletableFuture<Principal> login = session.authenticate(headers.get(ChannelSecurity.AUTHORIZATION));
+        CompletableFuture<Principal> login =
+                Objects.requireNonNullElseGet(CallTracer.current().login(), () -> logIn(call, headers));
         headers.discardAll(ChannelSecurity.AUTHORIZATION);
         if (login.isDone()) {
             return start(login, call, headers, next);
@@ -92,6 +95,29 @@ final class CallAuthentication implements ServerInterceptor {
         DeferredListener<Q> deferred = new DeferredListener<>(call);
         var _ = login.whenComplete((_, _) -> deferred.start(() -> start(login, call, headers, next)));
         return deferred;
+    }
+
+    /** Starts the login of a call that has just arrived, and counts the call to its holder. Never blocks. */
+    void identify(ServerCall<?, ?> call, Metadata headers, CallTracer tracer) {
+        MethodDescriptor<?, ?> method = call.getMethodDescriptor();
+        if (HealthGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+            tracer.identifyProbe(method);
+            return;
+        }
+        CompletableFuture<Principal> login = authenticator.isEnabled()
+                ? logIn(call, headers)
+                : CompletableFuture.completedFuture(Principal.ANONYMOUS);
+        tracer.setLogin(login);
+        if (login.state() == Future.State.SUCCESS) {
+            tracer.identify(login.resultNow(), tracer.host(), listener, method);
+        } else {
+            tracer.awaitLogin();
+        }
+    }
+
+    private static CompletableFuture<Principal> logIn(ServerCall<?, ?> call, Metadata headers) {
+        return Objects.requireNonNull(call.getAttributes().get(SESSION))
+                .authenticate(headers.get(ChannelSecurity.AUTHORIZATION));
     }
 
     private static void noteClient(ServerCall<?, ?> call, Principal principal, Metadata headers) {

@@ -1,9 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.CallLimiter;
+import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
 import dev.balsa.broker.grpc.limits.ForwardedCalls;
@@ -72,9 +74,9 @@ public final class ClientListeners {
             ListenerConfig config,
             ListenerSecurity security,
             EventLoops loops,
-            Executor executor,
+            FairExecutor executor,
             ClientConnections connections,
-            ConnectionBudget budget,
+            ConnectionBudget.Listener budget,
             int maxCallsPerConnection) {
         ListenerTls certificates = security.tls();
         SslContext tls = certificates == null ? null : certificates.grpcListenerContext();
@@ -86,6 +88,7 @@ public final class ClientListeners {
             listener.pipeline().addLast(limiter);
             return listener;
         };
+        var calls = new CallLimiter(CallAdmission.HOT);
         SocketMemory sockets = budget.sockets();
         NettyServerBuilder builder = ListenerTransport.builder(
                         address,
@@ -101,10 +104,10 @@ public final class ClientListeners {
                 .addTransportFilter(authentication.filter())
                 // The later interceptor runs first, so a call that waits for its login is already charged.
                 .intercept(authentication)
-                .intercept(new CallLimiter(HotCallsOnEventLoop.HOT))
+                .intercept(calls)
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
                 .directExecutor()
-                .callExecutor(new HotCallsOnEventLoop(executor))
+                .callExecutor(new CallAdmission(authentication, calls, executor))
                 .flowControlWindow(Math.min(FLOW_CONTROL_WINDOW_BYTES, sockets.inboundBytes() / MIN_WINDOWS))
                 .maxInboundMessageSize(sockets.maxMessageBytes() + ENVELOPE_BYTES)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
@@ -127,11 +130,15 @@ public final class ClientListeners {
                 RequestDecoder.bind(service),
                 CallOrigin.forwarded(),
                 new ForwardedCalls(connections),
-                new CallLimiter(HotCallsOnEventLoop.HOT));
+                new CallLimiter(CallAdmission.HOT));
     }
 
-    /** @param others runs everything else */
-    private record HotCallsOnEventLoop(Executor others) implements ServerCallExecutorSupplier {
+    /**
+     * Charges a call to its holder as it arrives, so that no queue holds a call that no budget counts. The calls of the
+     * data path and the rejections stay on the event loop.
+     */
+    private record CallAdmission(CallAuthentication authentication, CallLimiter limiter, FairExecutor workers)
+            implements ServerCallExecutorSupplier {
         private static final Set<String> HOT = Set.of(
                 ProduceServiceGrpc.SERVICE_NAME,
                 FetchServiceGrpc.SERVICE_NAME,
@@ -142,7 +149,12 @@ public final class ClientListeners {
 
         @Override
         public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
-            return CallLimiter.isHot(HOT, call.getMethodDescriptor()) ? Runnable::run : others;
+            CallTracer tracer = CallTracer.current();
+            authentication.identify(call, metadata, tracer);
+            boolean isRejected = limiter.charge(tracer, call.getMethodDescriptor()) != null;
+            return isRejected || CallLimiter.isHot(HOT, call.getMethodDescriptor())
+                    ? Runnable::run
+                    : workers.forCall(tracer.memory());
         }
     }
 }

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
+import dev.balsa.broker.api.admin.DisconnectApi;
 import dev.balsa.broker.api.admin.HistoryApi;
 import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.api.admin.QuorumApi;
@@ -73,7 +74,7 @@ public final class ClientServices {
                 membership(identity, api.membership(), forwarder),
                 backups(identity, api.backups(), forwarder),
                 mirrors(identity, api.mirrors(), forwarder),
-                security(identity, api.security(), api.clients(), forwarder),
+                security(identity, api.security(), api.clients(), api.disconnects(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
         return services.stream()
@@ -170,10 +171,15 @@ public final class ClientServices {
     }
 
     private static ServerServiceDefinition security(
-            BrokerIdentity identity, SecurityApi api, ClientsApi clients, Forwarder forwarder) {
+            BrokerIdentity identity,
+            SecurityApi api,
+            ClientsApi clients,
+            DisconnectApi disconnects,
+            Forwarder forwarder) {
         return new ServiceBuilder(SecurityServiceGrpc.getServiceDescriptor(), identity)
                 .addImmediate(SecurityServiceGrpc.getGetPrincipalMethod(), (call, _) -> api.describePrincipal(call))
                 .add(SecurityServiceGrpc.getListClientsMethod(), clients::list)
+                .add(SecurityServiceGrpc.getCloseConnectionsMethod(), disconnects::close)
                 .add(SecurityServiceGrpc.getSetUserMethod(), forwarder, api::setUser)
                 .add(SecurityServiceGrpc.getDeleteUserMethod(), forwarder, api::deleteUser)
                 .add(SecurityServiceGrpc.getAlterUserCredentialMethod(), forwarder, api::alterUserCredential)

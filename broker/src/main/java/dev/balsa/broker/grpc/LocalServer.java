@@ -4,6 +4,9 @@ import com.google.protobuf.Descriptors;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
+import dev.balsa.broker.limit.Holder;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
@@ -77,6 +80,15 @@ public final class LocalServer {
                             status.getCode().name(),
                             method.isServerStreaming() ? -1 : clock.nanos() - startNanos);
                 });
+    }
+
+    /** Returns the party to which a call of one of {@link #methods} counts. */
+    public Holder holder(Principal principal, CallOrigin origin, Descriptors.MethodDescriptor method) {
+        return connections.holder(
+                principal,
+                origin.host(),
+                origin.listener(),
+                Objects.requireNonNull(definitions.get(method.getFullName())).getMethodDescriptor());
     }
 
     /** Whether the broker is stopping, so that open calls may never complete. */

@@ -9,6 +9,7 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.grpc.LocalCall;
 import dev.balsa.broker.http.json.RecordFormats;
 import dev.balsa.broker.http.json.RequestParser;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Context;
@@ -69,7 +70,6 @@ final class ApiCall {
     private final Exchange exchange;
     private final ApiRequest input;
     private final ApiResponse output;
-    private final HttpBudget.Call permit;
     private final CallThreads threads;
     private final Executor steps;
     private final Consumer<ApiCall> onClosed;
@@ -85,34 +85,32 @@ final class ApiCall {
     private Status outcome = Status.CANCELLED;
     private @Nullable Runnable ending;
     private @Nullable Principal principal;
+    /** Absent before the login. The connection then counts as idle, and is closed when its room is needed. */
+    private HttpBudget.@Nullable Call permit;
+
     private boolean isWriting;
     private boolean isInMessage;
     private volatile boolean isWaiting;
 
-    ApiCall(
-            Route route,
-            Exchange exchange,
-            HttpBudget budget,
-            HttpBudget.Call permit,
-            CallThreads threads,
-            Consumer<ApiCall> onClosed) {
+    ApiCall(Route route, Exchange exchange, HttpBudget budget, CallThreads threads, Consumer<ApiCall> onClosed) {
         broker = route.broker();
         method = route.method();
         framing = route.framing();
         this.exchange = exchange;
-        this.permit = permit;
         this.threads = threads;
         this.onClosed = onClosed;
-        steps = threads.newSequence();
         input = new ApiRequest(exchange.request());
         output = new ApiResponse(exchange.response(), framing, budget);
         call = broker.services()
                 .open(method, exchange.address(), () -> abort(new IOException("evicted")), this::onEvent);
+        call.memory().setHolder(Holder.beforeLogin(HttpLogins.host(exchange.request())));
+        steps = threads.newSequence(call.memory());
     }
 
     /** Must be called by the thread that handles the request. */
     void start() {
         exchange.takeOver(this::abort);
+        call.memory().onEviction((reason, isRepeated) -> submit(() -> evict(reason.toException(), isRepeated)));
         submit(this::logIn);
     }
 
@@ -133,14 +131,22 @@ final class ApiCall {
 
     private void countAsWaiting() throws FailureException {
         try {
-            permit.allowSlow();
-        } catch (FailureException e) {
-            if (phase == Phase.ENDING || isWriting || exchange.isReading()) {
-                // The client is the slow one, and would hold the room until it has taken the error.
-                close(e);
+            if (permit != null) {
+                permit.allowSlow();
             }
-            throw phase == Phase.STARTING ? e : e.failure().withOutcomeUnknown().toException();
+        } catch (FailureException e) {
+            evict(e, false);
         }
+    }
+
+    private void evict(FailureException reason, boolean isRepeated) throws FailureException {
+        if (isRepeated || phase == Phase.ENDING || isWriting || exchange.isReading()) {
+            // The client is the slow one, and would hold the room until it has taken the error.
+            close(reason);
+        }
+        throw phase == Phase.STARTING
+                ? reason
+                : reason.failure().withOutcomeUnknown().toException();
     }
 
     private void abort(Throwable cause) {
@@ -201,6 +207,9 @@ final class ApiCall {
         }
         whenDone(broker.logins().logIn(exchange.request(), LOGIN_TIMEOUT), user -> {
             principal = user;
+            Holder holder = broker.services().holder(user, input.origin(), method);
+            permit = BudgetedConnector.chargeOf(exchange.request()).openCall(holder, call.memory()::evict);
+            call.memory().setHolder(holder);
             input.checkHeaders(framing);
             read(input.origin().addTo(cancellable, user));
         });
@@ -231,7 +240,7 @@ final class ApiCall {
         } else {
             var parsed = new CompletableFuture<ByteString>();
             whenDone(parsed, message -> serve(caller, message));
-            threads.largeBodies().execute(() -> parseLarge(body, parsed));
+            threads.largeBodies().forCall(call.memory()).execute(() -> parseLarge(body, parsed));
         }
     }
 
@@ -254,7 +263,7 @@ final class ApiCall {
 
     private void serve(Context caller, ByteString message) throws FailureException {
         if (WaitingCalls.asksToWait(method, message)) {
-            permit.allowWaiting(Objects.requireNonNull(principal).name());
+            Objects.requireNonNull(permit).allowWaiting();
             isWaiting = true;
         }
         if (!exchange.watchConnection()) {
@@ -379,7 +388,9 @@ final class ApiCall {
                 context.close();
             }
             output.releaseBuffer();
-            permit.close();
+            if (permit != null) {
+                permit.close();
+            }
             onClosed.accept(this);
             exchange.close(failure);
         }

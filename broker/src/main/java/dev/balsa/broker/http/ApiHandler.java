@@ -3,7 +3,6 @@ package dev.balsa.broker.http;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Status;
@@ -89,6 +88,7 @@ final class ApiHandler extends Handler.Abstract {
     private void checkCalls() {
         long nowNanos = System.nanoTime();
         calls.forEach(call -> call.check(nowNanos));
+        budget.closeBloatedConnections();
     }
 
     @Override
@@ -105,15 +105,11 @@ final class ApiHandler extends Handler.Abstract {
                 .put("Cross-Origin-Resource-Policy", "same-origin");
         try {
             ApiCall.Route route = route(request, response);
-            HttpBudget.Call permit = BudgetedConnector.chargeOf(request).openCall();
-            var call = new ApiCall(
-                    route, new Exchange(request, response, callback), budget, permit, threads, calls::remove);
+            var call = new ApiCall(route, new Exchange(request, response, callback), budget, threads, calls::remove);
             calls.add(call);
             call.start();
         } catch (ApiError e) {
             reject(e, new ApiRequest(request), request, response, callback);
-        } catch (FailureException e) {
-            reject(ApiError.of(e.failure()), new ApiRequest(request), request, response, callback);
         }
         return true;
     }

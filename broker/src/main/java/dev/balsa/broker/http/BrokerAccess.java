@@ -6,11 +6,11 @@ import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.access.Principal;
 import java.time.Duration;
 import java.util.OptionalInt;
 import org.eclipse.jetty.http.HttpFields;
@@ -52,14 +52,9 @@ public final class BrokerAccess {
         return api;
     }
 
-    /**
-     * Authenticates a request, which may block, and creates its context. That is cancelled and its memory released when
-     * the request ends.
-     *
-     * @throws FailureException if the credentials are missing or invalid
-     */
-    RequestContext context(Request request, Duration timeout) throws FailureException {
-        return new HttpCall(logins.authenticate(request, timeout), request, timeout, new MemoryAccount(memory, shares));
+    /** Creates the context of a request, which is cancelled and whose memory is released when the request ends. */
+    RequestContext context(Principal principal, Request request, Duration timeout) {
+        return new HttpCall(principal, request, timeout, new MemoryAccount(memory, shares));
     }
 
     /**

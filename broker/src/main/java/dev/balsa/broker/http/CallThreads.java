@@ -1,8 +1,7 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.common.concurrent.SerialExecutor;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -19,9 +18,16 @@ import org.slf4j.LoggerFactory;
  * bounds their queues. Tasks are dropped once they have been closed.
  *
  * @param workers run the steps of calls
- * @param largeBodies decodes one large body at a time, since that briefly takes several times its size
+ * @param turns shares the workers among holders
+ * @param decoder decodes one large body at a time, since that briefly takes several times its size
+ * @param largeBodies shares the decoder among holders
  */
-record CallThreads(ExecutorService workers, ExecutorService largeBodies, ScheduledExecutorService timer)
+record CallThreads(
+        ExecutorService workers,
+        FairExecutor turns,
+        ExecutorService decoder,
+        FairExecutor largeBodies,
+        ScheduledExecutorService timer)
         implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CallThreads.class);
     private static final int MIN_WORKERS = 4;
@@ -33,10 +39,12 @@ record CallThreads(ExecutorService workers, ExecutorService largeBodies, Schedul
                 1, named("balsa-http-deadlines-"), new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         int workers = Math.clamp(Runtime.getRuntime().availableProcessors(), MIN_WORKERS, MAX_WORKERS);
-        return new CallThreads(pool("balsa-http-call-", workers), pool("balsa-http-decoder-", 1), timer);
+        ExecutorService pool = pool("balsa-http-call-", workers);
+        ExecutorService decoder = pool("balsa-http-decoder-", 1);
+        return new CallThreads(pool, new FairExecutor(pool, workers), decoder, new FairExecutor(decoder, 1), timer);
     }
 
-    private static ExecutorService pool(String name, int threads) {
+    static ExecutorService pool(String name, int threads) {
         var pool = new ThreadPoolExecutor(
                 threads,
                 threads,
@@ -54,20 +62,21 @@ record CallThreads(ExecutorService workers, ExecutorService largeBodies, Schedul
     }
 
     /** Returns an executor that runs tasks on the workers, one at a time and in order. */
-    Executor newSequence() {
-        Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-        var serial = new SerialExecutor(thrown -> LOG.error("Failed to end an HTTP call", thrown));
-        return task -> {
-            // Workers may overtake each other, so the order comes from the queue.
-            tasks.add(task);
-            workers.execute(() -> serial.execute(() -> tasks.remove().run()));
-        };
+    Executor newSequence(MemoryAccount call) {
+        Executor sequence = turns.forCall(call);
+        return task -> sequence.execute(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOG.error("Failed to end an HTTP call", e);
+            }
+        });
     }
 
     @Override
     public void close() {
         workers.shutdownNow();
-        largeBodies.shutdownNow();
+        decoder.shutdownNow();
         timer.shutdownNow();
     }
 }

@@ -9,8 +9,8 @@ public interface HttpExtension {
      * listener.
      *
      * <p>It is offered every request but those for the API, {@code /metrics}, {@code /healthz} and {@code /readyz} and
-     * returns false for paths that it does not serve. It may block. The listener bounds the request body to 4 MiB and
-     * the requests in flight to 16, including open streams; further ones wait up to 10 s and then get status 503.
+     * returns false for paths that it does not serve. It must not block, since probes share its threads. The
+     * listener bounds the request body to 4 MiB.
      */
     Handler createHandler(NodeAccess node);
 }

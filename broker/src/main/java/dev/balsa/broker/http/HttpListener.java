@@ -7,7 +7,6 @@ import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.common.net.TcpKeepalive;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +18,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.ErrorHandler;
-import org.eclipse.jetty.server.handler.QoSHandler;
 import org.eclipse.jetty.server.handler.SizeLimitHandler;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -28,14 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Jetty server with a limit on every resource that a client can use. It shares no thread with the broker, and scrapes
- * and extensions cannot take all of its own, so health probes get a response whatever else is stuck.
+ * and API calls have threads of their own, so health probes get a response whatever else is stuck.
  */
 public final class HttpListener {
     private static final String METRICS_PATH = "/metrics";
-    private static final int MAX_SCRAPES = 4;
-    private static final int MAX_EXTENSION_REQUESTS = 16;
-    private static final int MAX_THREADS = MAX_SCRAPES + MAX_EXTENSION_REQUESTS + 5;
-    private static final int MAX_WAITING_REQUESTS = 256;
+    /** No handler waits on these threads. */
+    private static final int MAX_THREADS = 12;
     /** Thousands of clients may reconnect at once. The kernel may lower it. */
     private static final int ACCEPT_QUEUE = 8_192;
 
@@ -45,7 +41,6 @@ public final class HttpListener {
     private static final int MAX_POOLED_BUFFER_BYTES = 64 << 10;
 
     static final int MAX_BODY_BYTES = 4 << 20;
-    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(200);
 
@@ -126,38 +121,20 @@ public final class HttpListener {
         SizeLimitHandler bounded = new SizeLimitHandler(MAX_BODY_BYTES, -1);
         bounded.setHandler(added);
 
-        QoSHandler scrapes = limit(
-                MAX_SCRAPES,
-                new MetricsGuard(METRICS_PATH, node, new ReadOnlyHandler(METRICS_PATH, () -> scrape(metrics))));
-        scrapes.includePath(METRICS_PATH);
         // Not a PathMappingsHandler: below one that has no ContextHandler, Request.getPathInContext throws in Jetty
         // 12.1.13.
         return new Handler.Sequence(
                 new ReadOnlyHandler("/healthz", () -> probe(node.status(), NodeStatus::live)),
                 new ReadOnlyHandler("/readyz", () -> probe(node.status(), NodeStatus::isReady)),
-                scrapes,
+                new MetricsGuard(METRICS_PATH, node, new Scrapes(metrics)),
                 api,
-                limit(MAX_EXTENSION_REQUESTS, bounded));
+                bounded);
     }
 
     private static Reply probe(NodeStatus status, Predicate<NodeStatus> passes) {
         return passes.test(status)
                 ? Reply.text(HttpStatus.OK_200, "ok")
                 : Reply.text(HttpStatus.SERVICE_UNAVAILABLE_503, String.join("\n", status.problems()));
-    }
-
-    private static Reply scrape(NodeMetrics metrics) throws IOException {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        metrics.write(body);
-        return new Reply(HttpStatus.OK_200, NodeMetrics.CONTENT_TYPE, body.toByteArray());
-    }
-
-    private static QoSHandler limit(int maxInFlight, Handler handler) {
-        QoSHandler limiter = new QoSHandler(handler);
-        limiter.setMaxRequestCount(maxInFlight);
-        limiter.setMaxSuspendedRequestCount(MAX_WAITING_REQUESTS);
-        limiter.setMaxSuspend(MAX_WAIT);
-        return limiter;
     }
 
     /** The bound port. */

@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpHeader;
@@ -77,18 +76,6 @@ final class HttpLogins {
                         SESSION, authenticator.newSession("http", host(request), TlsConnectors.certificates(request)));
             }
             return (LoginSession) connection.getAttribute(SESSION);
-        }
-    }
-
-    /** Blocks while a password or token is verified. */
-    Principal authenticate(Request request, Duration timeout) throws FailureException {
-        try {
-            return logIn(request, timeout).get();
-        } catch (ExecutionException e) {
-            throw Futures.failure(e.getCause()).toException();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new FailureException(ErrorReason.SHUTTING_DOWN, "this broker is stopping; use another one");
         }
     }
 

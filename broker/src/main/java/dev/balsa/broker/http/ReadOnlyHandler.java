@@ -36,14 +36,21 @@ final class ReadOnlyHandler extends Handler.Abstract {
         if (!path.equals(Request.getPathInContext(request))) {
             return false;
         }
+        respond(request, resource, response, callback);
+        return true;
+    }
+
+    static void respond(Request request, Resource resource, Response response, Callback callback) throws IOException {
         boolean isRead = HttpMethod.GET.is(request.getMethod()) || HttpMethod.HEAD.is(request.getMethod());
-        Reply reply = isRead ? resource.get() : Reply.text(HttpStatus.METHOD_NOT_ALLOWED_405, "use GET");
+        send(isRead ? resource.get() : Reply.text(HttpStatus.METHOD_NOT_ALLOWED_405, "use GET"), response, callback);
+    }
+
+    static void send(Reply reply, Response response, Callback callback) {
         response.setStatus(reply.status());
         response.getHeaders()
                 .put(HttpHeader.ALLOW, "GET, HEAD")
                 .put(HttpHeader.CACHE_CONTROL, "no-store")
                 .put(HttpHeader.CONTENT_TYPE, reply.contentType());
         response.write(true, ByteBuffer.wrap(reply.body()), callback);
-        return true;
     }
 }

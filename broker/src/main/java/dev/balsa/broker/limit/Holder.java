@@ -35,6 +35,11 @@ public record Holder(Kind kind, String name, String principal, String host) {
         return new Holder(Kind.APPLICATION, host + " (" + listener + ")", FairShares.ANONYMOUS, host);
     }
 
+    /** Returns the same holder without the right to the reserve. */
+    public Holder asApplication() {
+        return kind == Kind.ADMINISTRATOR ? new Holder(Kind.APPLICATION, name, principal, host) : this;
+    }
+
     public Holder asAdministrator() {
         return new Holder(Kind.ADMINISTRATOR, name, principal, host);
     }

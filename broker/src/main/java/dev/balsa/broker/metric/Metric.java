@@ -165,9 +165,15 @@ public enum Metric {
     LIMIT_MAX(Type.GAUGE, "The limit of a resource, in the same unit.", "limit"),
     LIMIT_LEVEL(
             Type.GAUGE,
-            "0 if a limit needs no attention, 1 from 80 % of it, and 2 while it rejects new clients.",
+            "0 if a limit needs no attention, 1 from 80 % of it or of a fair share, and 2 while it rejects new clients.",
             "limit"),
     LIMIT_REJECTIONS(Type.COUNTER, "Requests and connections that a limit has rejected.", "limit"),
+    LIMIT_EVICTIONS(Type.COUNTER, "Calls and connections that were closed to make room for other clients.", "limit"),
+    LIMIT_LARGEST_HOLDER_USED(
+            Type.GAUGE,
+            "Use by the principal or address that holds the most. Present while that is at least a tenth of the limit, or near its fair share.",
+            "limit",
+            "holder"),
     CERTIFICATE_REMAINING_SECONDS(
             Type.GAUGE,
             "Time until the first of this node's certificates, or a CA that it needs, expires. +Inf without TLS."),

@@ -9,6 +9,7 @@ import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
+import dev.balsa.broker.api.admin.DisconnectApi;
 import dev.balsa.broker.api.admin.ElectionApi;
 import dev.balsa.broker.api.admin.HistoryApi;
 import dev.balsa.broker.api.admin.MaintenanceApi;
@@ -134,6 +135,7 @@ record ApplicationLayer(
                 access);
         var fetch = new FetchApi(
                 partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
+        context.monitors().limits.add(fetch::limits);
         var offsets = new OffsetApi(
                 groups, machines.topics, positions, registrar, context.wallClock(), clock, access, interception);
         var activity = new ActivityHistory(brokerId, clock);
@@ -253,6 +255,8 @@ record ApplicationLayer(
                         threads.calls()),
                 new ClientsApi(
                         brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
+                new DisconnectApi(
+                        brokerId, control.connections, memory.evictor(), metadata, peers.forwarding.groups(), access),
                 access,
                 new Relay(peers.relay, memory),
                 new MaintenanceApi(controller, control.recovery, access));

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.http.listener.ListenerDependencies;
@@ -16,7 +17,7 @@ import java.util.concurrent.Executor;
 /** Creates a broker's listeners and outbound channels. Close it after everything it created. */
 public interface BrokerNetwork extends AutoCloseable {
     /** @param callsPerConnection maximum concurrent calls on one connection */
-    record ClientLimits(ConnectionBudget connections, int callsPerConnection) {}
+    record ClientLimits(ConnectionBudget.Listener connections, int callsPerConnection, FairExecutor workers) {}
 
     /** Returns the channel factory for Raft traffic. */
     RaftChannels raftChannels(TransportSettings settings);

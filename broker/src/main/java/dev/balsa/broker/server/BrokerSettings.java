@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Enforcement;
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
@@ -77,7 +78,7 @@ public final class BrokerSettings {
     private static final int BYTES_PER_PRODUCER = 256;
     private static final int BYTES_PER_TRANSACTIONAL_ID = 256;
     /** For the JVM, the state database, the HTTP listener and connections that are being rejected. */
-    private static final int OTHER_DESCRIPTORS = 768;
+    private static final int OTHER_DESCRIPTORS = 768 + ConnectionBudget.ENTRANCE;
 
     private static final int DESCRIPTORS_PER_NODE = 16;
     private static final int MIN_CONNECTIONS = 64;

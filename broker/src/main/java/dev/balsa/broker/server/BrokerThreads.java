@@ -31,7 +31,7 @@ record BrokerThreads(
         ExecutorService repairs,
         ExecutorService coldReads,
         ExecutorService backlogReads) {
-    private static final int CALL_THREADS = 2;
+    static final int CALL_THREADS = 2;
     private static final int MAX_QUEUED_CALLS = 10_000;
     private static final int MAX_VALIDATION_THREADS = 4;
     private static final int COLD_READ_THREADS = 2;

@@ -116,6 +116,7 @@ final class ControlPlane {
 
         BrokerPlatform platform = context.dependencies().platform();
         memory = ClientMemory.forMemory(context.heap(), platform.directMemoryBytes());
+        memory.evictor().start(clock, threads::scheduleUnlessStopped);
         fetchSessions = new FetchSessions(
                 context.heap().account(HeapUse.FETCH_SESSIONS),
                 () -> context.dependencies().ids().get().hashCode(),
@@ -273,7 +274,8 @@ final class ControlPlane {
         return new ConnectionBudget(
                 max,
                 context.heap().account(HeapUse.CONNECTIONS),
-                SocketMemory.forDirectMemory(context.dependencies().platform().directMemoryBytes()));
+                SocketMemory.forDirectMemory(context.dependencies().platform().directMemoryBytes()),
+                context.clock());
     }
 
     /**

@@ -1,5 +1,8 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.frontend.BrokerApi;
@@ -39,6 +42,8 @@ final class Listeners {
     private final BrokerSettings settings;
     private final Readiness readiness = new Readiness();
     private final ClientConnections connections;
+    private final ConnectionBudget budget;
+    private final FairExecutor workers;
     private final Server peerServer;
     private final List<Server> grpcServers = new ArrayList<>();
     private final List<ListenerExtension.Bound> kafkaServers = new ArrayList<>();
@@ -50,7 +55,12 @@ final class Listeners {
         this.context = context;
         settings = context.settings();
         connections = new ClientConnections(
-                context.clock(), layer.memory(), control.connections.sockets().inboundBytes());
+                context.clock(),
+                layer.memory(),
+                control.connections.sockets().inboundBytes(),
+                layer.api().access()::holder);
+        budget = control.connections;
+        workers = new FairExecutor(context.threads().calls(), BrokerThreads.CALL_THREADS);
         readiness.publish(false);
         List<ListenerConfig> grpc = settings.listeners(ListenerProtocol.GRPC);
         var addresses = new BrokerAddresses(
@@ -61,7 +71,7 @@ final class Listeners {
         context.resources().awaitOnClose("peer listener", GrpcServers.shutdownNow(peerServer));
         // They close after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
         for (ListenerConfig listener : settings.listeners(ListenerProtocol.KAFKA)) {
-            bindKafkaServer(listener, node, control, layer);
+            bindKafkaServer(listener, node, layer);
         }
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
         services.add(ServerInterceptors.intercept(
@@ -77,7 +87,7 @@ final class Listeners {
                 layer.observer(),
                 context.clock());
         for (ListenerConfig listener : grpc) {
-            bindGrpcServer(listener, control, layer, services);
+            bindGrpcServer(listener, node, layer, services);
         }
         context.resources().awaitOnClose("client calls", shutdown -> drain(replication.host, layer.api(), shutdown));
     }
@@ -94,6 +104,7 @@ final class Listeners {
     /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
     void tick(boolean ready) {
         connections.evictSlowClients();
+        budget.tick();
         readiness.publish(ready);
     }
 
@@ -128,15 +139,14 @@ final class Listeners {
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener=" + endpoint);
     }
 
-    private void bindKafkaServer(ListenerConfig listener, Node node, ControlPlane control, ApplicationLayer layer)
-            throws IOException {
+    private void bindKafkaServer(ListenerConfig listener, Node node, ApplicationLayer layer) throws IOException {
         var dependencies = new ListenerDependencies(
                 listener,
                 layer.api(),
                 node.security().listener(listener.name()),
                 layer.memory(),
                 layer.observer(),
-                control.connections,
+                budgetOf(listener, node),
                 context.faults()::isPaused);
         ListenerExtension.Bound server = context.network().kafkaListener(dependencies);
         kafkaServers.add(context.resources().add("listener " + listener.name(), server));
@@ -144,10 +154,7 @@ final class Listeners {
     }
 
     private void bindGrpcServer(
-            ListenerConfig listener,
-            ControlPlane control,
-            ApplicationLayer layer,
-            List<ServerServiceDefinition> clientServices)
+            ListenerConfig listener, Node node, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
             throws IOException {
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder = context.network()
@@ -155,7 +162,8 @@ final class Listeners {
                         listener,
                         threads.calls(),
                         connections,
-                        new BrokerNetwork.ClientLimits(control.connections, settings.maxCallsPerConnection()));
+                        new BrokerNetwork.ClientLimits(
+                                budgetOf(listener, node), settings.maxCallsPerConnection(), workers));
         builder.intercept(CallOrigin.direct(listener.name()));
         if (settings.httpListener().isPresent()) {
             builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));
@@ -168,6 +176,14 @@ final class Listeners {
         grpcServers.add(server);
         context.resources().awaitOnClose("listener " + listener.name(), GrpcServers.shutdownNow(server));
         advertise(listener, server.getPort());
+    }
+
+    private ConnectionBudget.Listener budgetOf(ListenerConfig listener, Node node) {
+        int max = listener.options().get(BrokerKeys.MAX_CONNECTIONS);
+        return budget.forListener(
+                listener.name(),
+                max < settings.config().get(BrokerKeys.MAX_CONNECTIONS) ? max : Integer.MAX_VALUE,
+                node.security().listener(listener.name()).authenticator().isEnabled());
     }
 
     private void advertise(ListenerConfig listener, int boundPort) {

@@ -56,7 +56,7 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
                         listener,
                         security.listener(listener.name()),
                         loops,
-                        executor,
+                        limits.workers(),
                         connections,
                         limits.connections(),
                         limits.callsPerConnection())

@@ -221,6 +221,7 @@ class AuthorizationMatrixTest {
             rule("ExpireMember", "", cluster(ALTER)),
             rule("MoveCoordinator", "", cluster(ALTER)),
             rule("SetUser", "name: 'unused' password: 'p'", cluster(ALTER)),
+            rule("CloseConnections", "principal: 'User:absent'", cluster(ALTER)),
             rule("DeleteUser", "name: 'absent'", cluster(ALTER)),
             rule(
                     "CreateAcls",

@@ -25,7 +25,7 @@ enum Effect {
                     DescribeTransaction DescribeProducers DescribeQueue ListQueues DescribeReplication GetCluster
                     GetActivity ListElections ListReplicas ListDataDirectories GetFeatures GetMembership ListFaults
                     ListUsers ListAcls CheckStop ListBackups GetBackupStatus SetQuota DescribeConfigs
-                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients
+                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients CloseConnections
                     ListMirrors ReportMirrors ListOrphanedObjects"""),
             DIRECT.of("""
                     ProduceStream Fetch Subscribe SearchRecords Receive CreateTopic DeleteTopic AddPartitions

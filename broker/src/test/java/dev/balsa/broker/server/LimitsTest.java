@@ -6,10 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.api.memory.ConnectionBudget;
-import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
@@ -488,22 +485,11 @@ class LimitsTest {
     }
 
     @Test
-    void connectionsLeaveFileDescriptorsToStorageAndRoomForTheOperator() throws Exception {
+    void connectionsLeaveFileDescriptorsToStorage() throws Exception {
         BrokerSettings settings = BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
                 .overrides(Map.of("log.dir", "data"))
                 .read());
         assertEquals(4_000, settings.maxConnections(65_536, 3));
-        ConnectionBudget budget = new ConnectionBudget(
-                () -> settings.maxConnections(4_096, 3), HeapAccount.fixed(1 << 30), SocketMemory.DEFAULT);
-        assertEquals(
-                1_216,
-                IntStream.range(0, 4_000)
-                        .filter(_ -> budget.tryAcquire(ConnectionBudget.Protocol.KAFKA))
-                        .count());
-        assertEquals(
-                16,
-                IntStream.range(0, 4_000)
-                        .filter(_ -> budget.tryAcquire(ConnectionBudget.Protocol.GRPC))
-                        .count());
+        assertEquals(1_184, settings.maxConnections(4_096, 3));
     }
 }

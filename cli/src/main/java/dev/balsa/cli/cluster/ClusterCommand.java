@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
             LimitsCommand.class,
             ElectionsCommand.class,
             ClientsCommand.class,
+            DisconnectCommand.class,
             RebalanceCommand.class,
             FeaturesCommand.class,
             RecoverCommand.class

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "limits",
         description =
-                "Shows how much of each limited resource the live brokers use, and the remedy for those that run out.",
+                "Shows how much of each limited resource the live brokers use, who holds the most, and the remedy for those that run out.",
         footer = {"", "Example:", "  balsa cluster limits"})
 final class LimitsCommand extends AdminCommand {
     private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
@@ -41,7 +41,8 @@ final class LimitsCommand extends AdminCommand {
     }
 
     private void show(List<Use> uses) {
-        Table table = new Table("BROKER", "LIMIT", "USED", "MAXIMUM", "USE", "REJECTIONS", "STATE");
+        Table table = new Table(
+                "BROKER", "LIMIT", "USED", "MAXIMUM", "USE", "REJECTIONS", "EVICTIONS", "STATE", "LARGEST HOLDER");
         Set<String> remedies = new LinkedHashSet<>();
         for (Use use : uses) {
             BrokerDescription.Limit limit = use.limit();
@@ -52,7 +53,9 @@ final class LimitsCommand extends AdminCommand {
                     amount(limit.max(), limit.unit()),
                     (int) (100.0 * limit.used() / Math.max(1, limit.max())) + " %",
                     limit.rejections(),
-                    limit.level().toLowerCase(Locale.ROOT));
+                    limit.evictions(),
+                    limit.level().toLowerCase(Locale.ROOT),
+                    limit.holder().isEmpty() ? "-" : limit.holder() + ": " + amount(limit.holderUsed(), limit.unit()));
             if (!limit.level().equals("OK")) {
                 remedies.add(limit.name() + ": " + limit.remedy());
             }

@@ -40,8 +40,21 @@ public record BrokerDescription(
      * @param unit BYTES or COUNT
      * @param rejections requests that the limit has rejected since the broker started
      * @param level OK, WARNING or EXHAUSTED
+     * @param evictions calls and connections that the broker has closed to make room for other clients
+     * @param holder the principal or address that holds the most; empty if there is none
+     * @param holderUsed what that holder has, in the unit of {@code used}
      */
-    public record Limit(String name, String unit, long used, long max, long rejections, String level, String remedy) {}
+    public record Limit(
+            String name,
+            String unit,
+            long used,
+            long max,
+            long rejections,
+            String level,
+            String remedy,
+            long evictions,
+            String holder,
+            long holderUsed) {}
 
     public BrokerDescription {
         limits = List.copyOf(limits);

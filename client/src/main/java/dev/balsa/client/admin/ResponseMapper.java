@@ -82,7 +82,10 @@ final class ResponseMapper {
                                         limit.getMax(),
                                         limit.getRejections(),
                                         limit.getLevel(),
-                                        limit.getRemedy()))
+                                        limit.getRemedy(),
+                                        limit.getEvictions(),
+                                        limit.getHolder(),
+                                        limit.getHolderUsed()))
                                 .toList()))
                 .toList();
         return new ClusterDescription(

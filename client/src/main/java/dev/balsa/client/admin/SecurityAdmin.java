@@ -6,6 +6,8 @@ import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;
 import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
+import dev.balsa.proto.v1.CloseConnectionsRequest;
+import dev.balsa.proto.v1.CloseConnectionsResponse;
 import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.DeleteAclsRequest;
 import dev.balsa.proto.v1.DeleteUserRequest;
@@ -70,6 +72,23 @@ public final class SecurityAdmin {
                         client.getIdleMs()))
                 .toList();
         return new ClientListing(clients, response.getTruncated(), List.copyOf(response.getMissingBrokersList()));
+    }
+
+    /**
+     * Closes the connections and ends the calls of the clients that match both arguments, on all brokers. The clients
+     * may connect again. Needs ALTER.
+     *
+     * @param principal such as {@code User:shop}; empty for all
+     * @param address an IP address; empty for all, unless the principal is empty
+     */
+    public Disconnection closeConnections(String principal, String address) {
+        CloseConnectionsResponse response = calls.call(
+                SecurityServiceGrpc.getCloseConnectionsMethod(),
+                CloseConnectionsRequest.newBuilder()
+                        .setPrincipal(principal)
+                        .setHost(address)
+                        .build());
+        return new Disconnection(response.getConnections(), response.getCalls(), response.getMissingBrokersList());
     }
 
     /**

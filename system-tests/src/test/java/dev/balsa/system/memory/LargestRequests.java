@@ -210,6 +210,7 @@ final class LargestRequests {
                 "ListQuotas",
                 "ListClientQuotas",
                 "ListClients");
+        add("SecurityService/CloseConnections", "principal:'User:" + NAME + "'");
         add("SecurityService/SetUser", "name:'user' password:'" + NAME + "'");
         add("SecurityService/DeleteUser", "name:'absent'");
         add("SecurityService/AlterUserCredential", "name:'absent' mechanism:'SCRAM-SHA-256' remove:true");

@@ -7,7 +7,7 @@ const CHANGE_TIMEOUT_MS = 30_000;
 const GRACE_MS = 2_000;
 /** JSON has 64-bit integers as strings. Those with these names become numbers; ids stay exact. */
 const QUANTITY =
-  /(Ms|Micros|Offsets?|Bytes|Records|Entries|Watermark|Epoch|Second|Ranges)$|^(offset|records|used|max|rejections|strikes)$/;
+  /(Ms|Micros|Offsets?|Bytes|Records|Entries|Watermark|Epoch|Second|Ranges)$|^(offset|records|used|max|rejections|evictions|holderUsed|strikes)$/;
 
 function parseQuantities(message, areCounts = false) {
   for (const name in message) {

@@ -1,9 +1,13 @@
 package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.security.ListenerClients;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.TransferProgress;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.ConnectionLogin;
@@ -15,12 +19,16 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollTcpInfo;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -44,6 +52,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final String TOKEN_EXPIRED = "its token has expired";
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Absent on a channel without a socket. */
+    static final AttributeKey<ConnectionBudget.Connection> PLACE = AttributeKey.valueOf("balsa-place");
+
+    /** The requests that may use the reserve for administrators. Every tool starts by reading the metadata. */
+    private static final Set<ApiKeys> ADMINISTRATIVE = Arrays.stream(ApiKeys.values())
+            .filter(key -> key.name.matches("Metadata|(Describe|List|Create|Delete|Alter|IncrementalAlter|Elect).*"))
+            .filter(key -> key != ApiKeys.LIST_OFFSETS)
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final ConnectionBudget.@Nullable Connection place;
     private final Channel channel;
     private final ListenerDependencies dependencies;
     private final ApiTable apis;
@@ -56,6 +74,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final long maxIdleNanos;
     private final int deadAfterMs;
     private final Queue<Exchange> running = new ArrayDeque<>();
+    private @Nullable Holder application;
     private @Nullable Exchange waiting;
     private int runningBytes;
     private int unwrittenResponses;
@@ -68,6 +87,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean discarding;
 
     Connection(Channel channel, ScheduledExecutorService loop, ListenerDependencies dependencies, ApiTable apis) {
+        place = channel.attr(PLACE).get();
         this.channel = channel;
         this.dependencies = dependencies;
         this.apis = apis;
@@ -79,15 +99,31 @@ final class Connection extends ChannelInboundHandlerAdapter {
         login = context.login();
         client = dependencies.security().clients().open(context.clientHost());
         var _ = channel.closeFuture().addListener(_ -> client.close());
-        frames = new FrameReader(() -> withPrincipal(new MemoryAccount(dependencies.memory(), shares)), login);
+        frames = new FrameReader(() -> newAccount(shares), (reason, _) -> context.close(reason.message()), login);
         maxFrameBytes = dependencies.memory().maxBatchBytes() + ENVELOPE_BYTES;
     }
 
-    private MemoryAccount withPrincipal(MemoryAccount account) {
-        if (login.isAuthenticated()) {
-            account.setPrincipal(login.principal().name());
-        }
+    private MemoryAccount newAccount(ClientMemory.Shares shares) {
+        var account = new MemoryAccount(dependencies.memory(), shares);
+        account.setHolder(holder(false));
         return account;
+    }
+
+    private Holder holder(boolean isAdministrative) {
+        if (login.isPending()) {
+            return Holder.beforeLogin(context.clientHost());
+        }
+        if (application != null && !isAdministrative) {
+            return application;
+        }
+        // A connection keeps its principal's name when it logs in again.
+        Principal principal = login.isAuthenticated() ? login.principal() : Principal.ANONYMOUS;
+        Holder holder = dependencies
+                .api()
+                .access()
+                .holder(principal, context.clientHost(), context.listener(), isAdministrative);
+        application = holder.asApplication();
+        return holder;
     }
 
     @Override
@@ -288,11 +324,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 // Again, since the login may have been revoked while the request waited.
                 login.require();
                 client.onRequest(login.principal(), next.clientId());
+                Holder holder = holder(ADMINISTRATIVE.contains(next.key()));
+                Failure excess = place == null ? null : place.onRequest(holder);
+                if (excess != null) {
+                    close(excess.message());
+                    return;
+                }
+                next.memory().setHolder(holder);
             }
             waiting = null;
             if (next.key() == ApiKeys.PRODUCE) {
                 context.setClientId(next.clientId());
-                var _ = withPrincipal(context.memory());
+                context.memory().setHolder(next.memory().holder());
             }
             running.add(next);
             runningBytes += next.sizeBytes();
@@ -310,6 +353,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (!isRawToken && !ConnectionLogin.isPublic(frame.bytes().getShort(0))) {
                 login.require();
             }
+            // A client with a certificate has no login before its first ordinary request.
+            frame.memory().setHolder(holder(false));
             return new Exchange(context, dependencies, apis, frame, isRawToken);
         } catch (RuntimeException e) {
             frame.memory().close();

@@ -1,5 +1,6 @@
 package dev.balsa.kafka.network;
 
+import dev.balsa.broker.api.memory.Evictor;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.common.net.TransferProgress;
 import dev.balsa.kafka.security.ConnectionLogin;
@@ -30,6 +31,7 @@ final class FrameReader {
     record Frame(ByteBuffer bytes, MemoryAccount memory, int oversizedBytes) {}
 
     private final Supplier<MemoryAccount> accounts;
+    private final Evictor.Eviction eviction;
     private final ConnectionLogin login;
     private final Queue<ByteBuf> received = new ArrayDeque<>();
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
@@ -38,7 +40,9 @@ final class FrameReader {
     private long partialSinceNanos;
     private int bytesSinceProgress;
 
-    FrameReader(Supplier<MemoryAccount> accounts, ConnectionLogin login) {
+    /** @param eviction closes the connection, since the protocol cannot end a single request */
+    FrameReader(Supplier<MemoryAccount> accounts, Evictor.Eviction eviction, ConnectionLogin login) {
+        this.eviction = eviction;
         this.login = login;
         this.accounts = accounts;
     }
@@ -101,17 +105,16 @@ final class FrameReader {
             login.require();
         }
         MemoryAccount memory = accounts.get();
-        // Frames that are large or unauthenticated may never complete, and must leave memory for the others.
+        // Frames that are large may never complete, and must leave memory for the others.
         memory.setPriority(
-                sizeBytes > SMALL_FRAME_BYTES || login.isPending()
-                        ? MemoryAccount.Priority.LONG_POLL
-                        : MemoryAccount.Priority.NORMAL);
+                sizeBytes > SMALL_FRAME_BYTES ? MemoryAccount.Priority.LONG_POLL : MemoryAccount.Priority.NORMAL);
         boolean isOversized = sizeBytes > maxBytes;
         int keptBytes = isOversized ? RecordStripper.BUFFER_BYTES : sizeBytes;
         if (!memory.reserve((long) keptBytes + REQUEST_OVERHEAD_BYTES)) {
             return null;
         }
         memory.setPriority(MemoryAccount.Priority.NORMAL);
+        memory.onEviction(eviction);
         ByteBuffer bytes = ByteBuffer.allocate(keptBytes);
         stripper = isOversized ? new RecordStripper(bytes, sizeBytes) : null;
         return new Frame(bytes, memory, isOversized ? sizeBytes : 0);

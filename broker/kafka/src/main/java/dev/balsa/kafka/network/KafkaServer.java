@@ -99,14 +99,25 @@ public final class KafkaServer implements ListenerExtension.Bound {
         @Override
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             Channel channel = (Channel) accepted;
-            ConnectionBudget budget = dependencies.connections();
-            if (budget.tryAcquire(ConnectionBudget.Protocol.KAFKA)) {
-                var _ = channel.closeFuture().addListener(_ -> budget.release(ConnectionBudget.Protocol.KAFKA));
+            ConnectionBudget.Connection place = channel.remoteAddress() instanceof InetSocketAddress address
+                    ? dependencies
+                            .connections()
+                            .tryAccept(address.getAddress().getHostAddress(), reason -> evict(channel, reason))
+                    : null;
+            if (place != null) {
+                channel.attr(Connection.PLACE).set(place);
+                var _ = channel.closeFuture().addListener(_ -> place.close());
                 context.fireChannelRead(channel);
             } else {
                 channel.unsafe().closeForcibly();
             }
         }
+    }
+
+    private void evict(Channel channel, String reason) {
+        LOG.debug("Closing the Kafka connection from {}: {}", channel.remoteAddress(), reason);
+        // The acceptor's thread hands the channel to its own event loop before it runs this task.
+        server.eventLoop().execute(channel::close);
     }
 
     private void load() {

@@ -81,6 +81,9 @@ final class HealthMessages {
                 .setUsed(usage.used())
                 .setMax(usage.max())
                 .setRejections(usage.rejections())
+                .setEvictions(usage.evictions())
+                .setHolder(usage.largest().holder())
+                .setHolderUsed(usage.largest().used())
                 .setLevel(usage.level().name())
                 .setRemedy(usage.limit().remedy())
                 .build();

@@ -16,6 +16,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -36,7 +37,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,6 @@ public final class FetchApi {
     private static final int DEFAULT_BYTES = 3 << 20;
     private static final int DEFAULT_PARTITION_BYTES = 1 << 20;
     private static final int MAX_SUBSCRIPTIONS = 10_000;
-    private static final long SUBSCRIBE_RETRY_MS = 1_000;
     /** Time to read and respond, in addition to the long poll. */
     private static final long GRACE_MS = 10_000;
     /**
@@ -247,7 +246,7 @@ public final class FetchApi {
     private final MonotonicClock clock;
     private final FairExecutor responses;
     private final TimeLookups timeLookups = new TimeLookups();
-    private final AtomicInteger subscriptions = new AtomicInteger();
+    private final Subscriptions subscriptions = new Subscriptions(MAX_SUBSCRIPTIONS);
     private final AccessControl accessControl;
     private final Quotas quotas;
     private final Interception interception;
@@ -268,6 +267,10 @@ public final class FetchApi {
         this.router = router;
         this.clock = clock;
         this.responses = new FairExecutor(executor);
+    }
+
+    public List<LimitUsage> limits() {
+        return List.of(subscriptions.usage());
     }
 
     /**
@@ -393,23 +396,9 @@ public final class FetchApi {
         if (otherTopic != null) {
             throw PartitionSubscription.withPartition(otherTopic, request.partition());
         }
-        if (subscriptions.incrementAndGet() > MAX_SUBSCRIPTIONS) {
-            subscriptions.decrementAndGet();
-            throw Failures.throttled(
-                            "this broker already has " + MAX_SUBSCRIPTIONS + " subscriptions; use fetch instead")
-                    .withRetryAfterMs(SUBSCRIBE_RETRY_MS)
-                    .toException();
-        }
+        Runnable release = subscriptions.admit(context.memory());
         new PartitionSubscription(
-                        router,
-                        clock,
-                        meter(context),
-                        executor,
-                        replica,
-                        context,
-                        stream,
-                        subscriber,
-                        subscriptions::decrementAndGet)
+                        router, clock, meter(context), executor, replica, context, stream, subscriber, release)
                 .start(request, onRevoked -> accessControl.watch(access, mayRead, onRevoked));
     }
 

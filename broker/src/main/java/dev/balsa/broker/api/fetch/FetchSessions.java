@@ -51,7 +51,8 @@ public final class FetchSessions {
     }
 
     public synchronized LimitUsage usage() {
-        return new LimitUsage(Limit.FETCH_SESSIONS, account.usedBytes(), account.limitBytes(), rejections);
+        return new LimitUsage(Limit.FETCH_SESSIONS, account.usedBytes(), account.limitBytes(), rejections)
+                .heldBy(principals.largest(account.freeBytes()));
     }
 
     /** Returns the id of the session, or 0 if it is declined. */

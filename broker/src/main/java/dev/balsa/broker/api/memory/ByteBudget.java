@@ -2,48 +2,72 @@ package dev.balsa.broker.api.memory;
 
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holder;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A broker-wide memory limit, shared fairly between connections and between {@linkplain FairShares principals}.
+ * A broker-wide memory limit, shared fairly between connections and between {@linkplain FairShares holders}.
  * Thread-safe.
  *
  * <p>A connection that already uses memory may acquire more only if at least its new total remains free. One
  * connection thus gets at most half, and n greedy ones leave 1/(n+1). A connection that uses nothing may acquire
  * all that is free.
  *
+ * <p>A holder under its equal share may use all that is free. Before that runs out, it leaves a {@link Demand} for the
+ * {@link Evictor}. Clients without a login share an eighth, and applications cannot use the last sixteenth of the
+ * request budget.
+ *
  * <p>Large acquisitions, which would starve or be starved by the others, have a second budget of the same size. It
  * admits one of any size that the heap budget has room for.
  */
 public final class ByteBudget {
-    /** One connection's usage of a budget, and the principal to which it also counts. */
+    /** One connection's usage of a budget, and the holder to which it also counts. */
     public static final class Share {
         private final AtomicLong usedBytes;
         private final AtomicLong largeBytes;
-        private final String principal;
+        /** The part of {@code usedBytes} that calls without a login hold. */
+        private final AtomicLong withoutLoginBytes;
+
+        private final Holder holder;
 
         public Share() {
-            this(new AtomicLong(), new AtomicLong(), FairShares.ANONYMOUS);
+            this(new AtomicLong(), new AtomicLong(), new AtomicLong(), Holder.BROKER);
         }
 
-        private Share(AtomicLong usedBytes, AtomicLong largeBytes, String principal) {
+        private Share(AtomicLong usedBytes, AtomicLong largeBytes, AtomicLong withoutLoginBytes, Holder holder) {
             this.usedBytes = usedBytes;
             this.largeBytes = largeBytes;
-            this.principal = principal;
+            this.withoutLoginBytes = withoutLoginBytes;
+            this.holder = holder;
         }
 
-        /** Returns the same connection's usage for this principal's requests. Release through the same instance. */
-        Share of(String name) {
-            return name.equals(principal) ? this : new Share(usedBytes, largeBytes, name);
+        /** Returns the same connection's usage for this holder's requests. Release through the same instance. */
+        Share of(Holder other) {
+            return new Share(usedBytes, largeBytes, withoutLoginBytes, other);
         }
 
         public long usedBytes() {
             return usedBytes.get() + largeBytes.get();
         }
     }
+
+    /** Asks that holders of more than {@code fairShareBytes} give up {@code bytes}. */
+    record Demand(long bytes, long fairShareBytes) {}
+
+    /** The parts of the limit that only administrators, probes and logins may use, and that only the first may. */
+    private static final int RESERVE_DIVISOR = 16;
+
+    private static final int ADMINISTRATOR_DIVISOR = 32;
+    /** Calls without a login may keep this part of the limit, and briefly take twice as much. */
+    private static final int WITHOUT_LOGIN_DIVISOR = 16;
+    /** Beyond that part, a connection still gets room for a login or a probe, and older calls make way. */
+    private static final long LOGIN_BYTES = 20 << 10;
 
     /** A failed acquisition counts as a shortage if it would leave less than 1/6 of the limit. */
     private static final int LOW_WATERMARK_DIVISOR = 6;
@@ -60,8 +84,14 @@ public final class ByteBudget {
     private final boolean reservesForEmptyShares;
     private final HeapAccount account;
     private final HeapAccount largeAccount;
-    private final FairShares principals = new FairShares();
-    private final FairShares largePrincipals = new FairShares();
+    private final FairShares holders = new FairShares();
+    private final FairShares largeHolders = new FairShares();
+    private final FairShares addresses = new FairShares();
+    private final AtomicLong withoutLoginBytes = new AtomicLong();
+    private final AtomicReference<@Nullable Demand> demand = new AtomicReference<>();
+    private final AtomicReference<@Nullable Demand> largeDemand = new AtomicReference<>();
+    private final LongAdder evictions = new LongAdder();
+    private volatile @Nullable Runnable onDemand;
     private final AtomicLong largeBytes = new AtomicLong();
     private final LongAdder rejections = new LongAdder();
     private volatile boolean shortage;
@@ -80,7 +110,7 @@ public final class ByteBudget {
     }
 
     /**
-     * Creates a budget for allocations that are all small relative to the limit.
+     * Creates a budget with a reserve, for allocations that are all small relative to the limit.
      *
      * @param account for this budget alone
      * @param large may be shared with other budgets
@@ -96,30 +126,138 @@ public final class ByteBudget {
         return new ByteBudget(maxBytes, minLargeBytes, true, account, large);
     }
 
+    /** Declares that the budget's memory can be taken back. The action must not block. */
+    void onDemand(Runnable action) {
+        onDemand = action;
+    }
+
     /** Returns false, acquiring nothing, if the limit or a fair share would be exceeded. */
     public boolean tryAcquire(Share share, long bytes) {
+        return tryAcquire(share, bytes, 0);
+    }
+
+    /** @param eighthsLeftFree the part of the limit that the acquisition must leave to more important ones */
+    boolean tryAcquire(Share share, long bytes, int eighthsLeftFree) {
         if (isLarge(bytes)) {
             return tryAcquireLarge(share, bytes);
         }
         long limitBytes = limitBytes();
-        long freeBytes = limitBytes - account.usedBytes();
+        long capacityBytes = limitBytes - reservedFrom(share.holder, limitBytes);
+        long freeBytes = capacityBytes - account.usedBytes();
+        boolean isWithoutLogin = share.holder.kind() == Holder.Kind.NO_LOGIN;
+        long heldBytes = isWithoutLogin ? 0 : holders.held(share.holder.name());
+        // Behind a proxy, the rest of the connection's memory belongs to other holders.
+        long ownBytes = share.holder.kind() == Holder.Kind.BROKER
+                ? share.usedBytes.get()
+                : Math.min(share.usedBytes.get(), heldBytes);
+        boolean isFair = isWithoutLogin
+                ? admitsWithoutLogin(share, bytes, limitBytes)
+                : admits(
+                        share.holder,
+                        bytes,
+                        heldBytes,
+                        freeBytes,
+                        capacityBytes,
+                        Math.min(capacityBytes, limitBytes - limitBytes / 8 * eighthsLeftFree));
         // Check before adding, so that a hopeless attempt cannot make concurrent ones fail.
-        if (hasCapacity(limitBytes, freeBytes - bytes, share.usedBytes.get(), bytes)
-                && principals.admits(share.principal, bytes, freeBytes)) {
-            account.add(bytes);
-            principals.add(share.principal, bytes);
-            long own = share.usedBytes.addAndGet(bytes);
-            if (hasCapacity(limitBytes, limitBytes - account.usedBytes(), own - bytes, bytes)) {
+        if (isFair && hasCapacity(limitBytes, freeBytes - bytes, ownBytes, bytes)) {
+            add(share, bytes);
+            if (hasCapacity(limitBytes, capacityBytes - account.usedBytes(), ownBytes, bytes)) {
+                if (isWithoutLogin && excessWithoutLogin() > 0) {
+                    signalDemand();
+                }
                 return true;
             }
-            release(share, bytes);
+            add(share, -bytes);
         }
-        if (freeBytes - bytes < limitBytes / LOW_WATERMARK_DIVISOR
-                || !principals.admits(share.principal, bytes, freeBytes)) {
+        if (!isWithoutLogin && (!isFair || freeBytes - bytes < limitBytes / LOW_WATERMARK_DIVISOR)) {
             shortage = true;
         }
         rejections.increment();
         return false;
+    }
+
+    private long reservedFrom(Holder holder, long limitBytes) {
+        return reservesForEmptyShares
+                ? 0
+                : switch (holder.kind()) {
+                    case APPLICATION -> limitBytes / RESERVE_DIVISOR;
+                    case NO_LOGIN -> limitBytes / ADMINISTRATOR_DIVISOR;
+                    case ADMINISTRATOR, BROKER -> 0;
+                };
+    }
+
+    /** @param priorityBytes the part of {@code capacityBytes} that acquisitions of this priority may fill */
+    private boolean admits(
+            Holder holder, long bytes, long heldBytes, long freeBytes, long capacityBytes, long priorityBytes) {
+        long priorityFreeBytes = freeBytes - (capacityBytes - priorityBytes);
+        boolean fits = bytes <= priorityFreeBytes && holders.admits(holder.name(), bytes, priorityFreeBytes);
+        long neededBytes = bytes + FairShares.headroom(heldBytes + bytes);
+        boolean isShort = freeBytes < neededBytes + capacityBytes / ADMINISTRATOR_DIVISOR;
+        if ((fits && !isShort) || onDemand == null || holder.kind() == Holder.Kind.BROKER) {
+            return fits;
+        }
+        long fairShareBytes = holders.equalShare(holder.name(), priorityBytes);
+        if (heldBytes + bytes > fairShareBytes && heldBytes > 0) {
+            return fits;
+        }
+        if (isShort) {
+            demand.set(new Demand(
+                    neededBytes + capacityBytes / RESERVE_DIVISOR - freeBytes,
+                    Math.max(fairShareBytes, heldBytes + bytes)));
+            signalDemand();
+        }
+        // Another holder's writes can fill the part for long polls, which must not end this holder's reads.
+        return holders.admits(holder.name(), bytes, freeBytes);
+    }
+
+    private boolean admitsWithoutLogin(Share share, long bytes, long limitBytes) {
+        long totalBytes = withoutLoginBytes.get() + bytes;
+        long allowanceBytes = limitBytes / WITHOUT_LOGIN_DIVISOR;
+        long connectionBytes = share.withoutLoginBytes.get();
+        if (totalBytes > 2 * allowanceBytes) {
+            signalDemand();
+            return false;
+        }
+        return totalBytes <= allowanceBytes || connectionBytes == 0 || connectionBytes + bytes <= LOGIN_BYTES;
+    }
+
+    /** What the calls without a login hold beyond their allowance. */
+    long excessWithoutLogin() {
+        return withoutLoginBytes.get() - limitBytes() / WITHOUT_LOGIN_DIVISOR;
+    }
+
+    private void signalDemand() {
+        Runnable action = onDemand;
+        if (action != null) {
+            action.run();
+        }
+    }
+
+    /** Returns and clears the latest demand. */
+    @Nullable
+    Demand pollDemand(boolean isLarge) {
+        return (isLarge ? largeDemand : demand).getAndSet(null);
+    }
+
+    void countEviction() {
+        evictions.increment();
+    }
+
+    private void add(Share share, long bytes) {
+        account.add(bytes);
+        share.usedBytes.addAndGet(bytes);
+        attribute(share, bytes);
+    }
+
+    private void attribute(Share share, long bytes) {
+        if (share.holder.kind() == Holder.Kind.NO_LOGIN) {
+            addresses.add(share.holder.name(), bytes);
+            withoutLoginBytes.addAndGet(bytes);
+            share.withoutLoginBytes.addAndGet(bytes);
+        } else {
+            holders.add(share.holder.name(), bytes);
+        }
     }
 
     private boolean hasCapacity(long limitBytes, long left, long own, long more) {
@@ -140,15 +278,20 @@ public final class ByteBudget {
         long used = largeBytes.get();
         boolean exceeds = used + bytes > maxBytes && (used > 0 || bytes > MAX_LARGE_BYTES);
         if (exceeds
-                || !largePrincipals.admits(share.principal, bytes, maxBytes - used)
+                || share.holder.kind() == Holder.Kind.NO_LOGIN
+                || !largeHolders.admits(share.holder.name(), bytes, maxBytes - used)
                 || !largeAccount.tryAdd(bytes)) {
+            if (share.holder.kind() != Holder.Kind.NO_LOGIN && largeHolders.held(share.holder.name()) == 0) {
+                largeDemand.set(new Demand(Math.max(1, Math.min(used, used + bytes - maxBytes)), 0));
+                signalDemand();
+            }
             shortage = true;
             rejections.increment();
             return false;
         }
         largeBytes.addAndGet(bytes);
         share.largeBytes.addAndGet(bytes);
-        largePrincipals.add(share.principal, bytes);
+        largeHolders.add(share.holder.name(), bytes);
         return true;
     }
 
@@ -163,12 +306,9 @@ public final class ByteBudget {
             largeBytes.addAndGet(-ofLarge);
             share.largeBytes.addAndGet(-ofLarge);
             largeAccount.add(-ofLarge);
-            largePrincipals.add(share.principal, -ofLarge);
+            largeHolders.add(share.holder.name(), -ofLarge);
         }
-        long bytes = totalBytes - ofLarge;
-        account.add(-bytes);
-        principals.add(share.principal, -bytes);
-        share.usedBytes.addAndGet(-bytes);
+        add(share, ofLarge - totalBytes);
     }
 
     public long usedBytes() {
@@ -180,25 +320,12 @@ public final class ByteBudget {
         return largeBytes.get() > 0 || account.usedBytes() > limitBytes() / 3;
     }
 
-    /** Whether the bytes fit without touching the last {@code keptBytes}. If not, that counts as a shortage. */
-    boolean fitsBefore(long keptBytes, long bytes) {
-        boolean fits = isLarge(bytes) || limitBytes() - account.usedBytes() - bytes >= keptBytes;
-        if (!fits) {
-            shortage = true;
-        }
-        return fits;
-    }
-
-    boolean isWithinFairShare(Share share) {
-        return principals.admits(share.principal, 0, limitBytes() - account.usedBytes());
-    }
-
-    /** Makes what a request holds already count to another principal. */
+    /** Makes what a request holds already count to another holder. */
     void transfer(Share from, Share to, long totalBytes, long ofLarge) {
-        principals.add(from.principal, ofLarge - totalBytes);
-        principals.add(to.principal, totalBytes - ofLarge);
-        largePrincipals.add(from.principal, -ofLarge);
-        largePrincipals.add(to.principal, ofLarge);
+        attribute(from, ofLarge - totalBytes);
+        attribute(to, totalBytes - ofLarge);
+        largeHolders.add(from.holder.name(), -ofLarge);
+        largeHolders.add(to.holder.name(), ofLarge);
     }
 
     /** The limit while the heap is not short. */
@@ -218,8 +345,13 @@ public final class ByteBudget {
         return result;
     }
 
-    LimitUsage usage(Limit limit) {
+    /** @param eighthsLeftFree by the acquisitions of the lowest priority, which are the first to be rejected */
+    LimitUsage usage(Limit limit, int eighthsLeftFree) {
         long limitBytes = limitBytes();
-        return new LimitUsage(limit, Math.min(limitBytes, usedBytes()), limitBytes, rejections.sum());
+        Holding largest = holders.largest(limitBytes - limitBytes / 8 * eighthsLeftFree - account.usedBytes())
+                .orLarger(largeHolders.largest(Long.MAX_VALUE))
+                .orLarger(addresses.largest(limitBytes / WITHOUT_LOGIN_DIVISOR - withoutLoginBytes.get()));
+        return new LimitUsage(
+                limit, Math.min(limitBytes, usedBytes()), limitBytes, rejections.sum(), evictions.sum(), largest);
     }
 }

@@ -17,6 +17,7 @@ import java.util.List;
  * @param listings what requests load and build on their way to a response
  * @param maxBatchBytes the largest batch that this broker's memory allows
  * @param maxRequestBytes the heap that one decoded request may take, apart from large batches
+ * @param evictor takes back memory of {@code responses} and {@code requests}
  */
 public record ClientMemory(
         ByteBudget produce,
@@ -24,7 +25,8 @@ public record ClientMemory(
         ByteBudget requests,
         ListingBudget listings,
         int maxBatchBytes,
-        long maxRequestBytes) {
+        long maxRequestBytes,
+        Evictor evictor) {
     /** The size of each budget, chosen for a 1 GiB heap and 256 MiB of direct memory. */
     public static final long DEFAULT_BYTES = 64L << 20;
 
@@ -36,6 +38,16 @@ public record ClientMemory(
         public Shares() {
             this(new ByteBudget.Share(), new ByteBudget.Share(), new ByteBudget.Share());
         }
+    }
+
+    private ClientMemory(
+            ByteBudget produce,
+            ByteBudget responses,
+            ByteBudget requests,
+            ListingBudget listings,
+            int maxBatchBytes,
+            long maxRequestBytes) {
+        this(produce, responses, requests, listings, maxBatchBytes, maxRequestBytes, new Evictor(requests, responses));
     }
 
     public static ClientMemory of(long produceBytes, long responseBytes, long requestBytes) {
@@ -74,9 +86,9 @@ public record ClientMemory(
 
     public List<LimitUsage> limits() {
         return List.of(
-                produce.usage(Limit.PRODUCE_MEMORY),
-                responses.usage(Limit.FETCH_MEMORY),
-                requests.usage(Limit.REQUEST_MEMORY),
+                produce.usage(Limit.PRODUCE_MEMORY, 0),
+                responses.usage(Limit.FETCH_MEMORY, 0),
+                requests.usage(Limit.REQUEST_MEMORY, MemoryAccount.Priority.LONG_POLL.eighthsLeftFree),
                 listings.usage());
     }
 }

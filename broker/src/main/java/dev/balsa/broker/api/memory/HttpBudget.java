@@ -1,19 +1,25 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Occupants;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Memory is charged to connections, whose charge includes their requests. The connections with waiting calls leave
  * room for short calls, and those with any call leave room for new connections. A connection without a call is idle,
- * and is closed when its room is needed.
+ * and is closed when its room is needed. A request becomes a call only once its client has logged in. When the waiting
+ * calls are at their limit, a new one replaces one of the largest holder.
  */
 public final class HttpBudget {
     /** The listener may always have this many connections, whatever the open file limit. */
@@ -38,8 +45,15 @@ public final class HttpBudget {
     private static final long TYPICAL_CALL_BYTES = 16 << 10;
 
     private static final long RETRY_MS = 500;
+    /** The calls beyond the limit for administrators, and for holders that wait for others to make room. */
+    private static final int RESERVE = 16;
+    /** Only HTTP/2 streams make a connection larger. */
+    private static final long LARGE_CONNECTION_BYTES = 128 << 10;
+    /** More than a stream with the largest headers. */
+    private static final long MAX_STREAM_BYTES = 32 << 10;
 
     // The limit is divided in parts. Each number includes those before it.
+    private static final int IDLE_PARTS = 4;
     private static final int WAITING_PARTS = 24;
     private static final int SCARCE_PARTS = 26;
     private static final int CALL_PARTS = 28;
@@ -66,13 +80,17 @@ public final class HttpBudget {
     private final Tier calls = new Tier(Limit.HTTP_CALLS, CALL_PARTS, MIN_CONNECTIONS / 4, "HTTP calls");
     private final Tier waiting =
             new Tier(Limit.HTTP_WAITING_CALLS, WAITING_PARTS, MIN_CONNECTIONS / 2, "waiting HTTP calls");
-    private final FairShares waitingByPrincipal = new FairShares();
+    private final FairShares shortCalls = new FairShares();
+    private final Occupants<Call> waitingCalls = new Occupants<>();
+    /** The connections of more than {@link #LARGE_CONNECTION_BYTES}, and whether the last check found them bloated. */
+    private final Map<Connection, Boolean> large = new HashMap<>();
     /** The longest idle first. */
     private final SequencedSet<Connection> idle = new LinkedHashSet<>();
 
     private HeapAccount heap = HeapAccount.fixed(STARTUP_BYTES);
     private IntSupplier maxConnections = () -> MIN_CONNECTIONS;
     private int openConnections;
+    private int reservedCalls;
     private long connectionBytes;
     private long bufferBytes;
 
@@ -151,7 +169,32 @@ public final class HttpBudget {
     }
 
     public synchronized List<LimitUsage> limits() {
-        return List.of(calls.usage(), waiting.usage());
+        return List.of(
+                calls.usage().heldBy(shortCalls.largest(calls.room())),
+                waiting.usage().heldBy(waitingCalls.largest()));
+    }
+
+    /**
+     * Closes the connections that keep many streams which are not calls, such as unread errors, while memory is short.
+     * No share counts those. Call it about twice per second.
+     */
+    public void closeBloatedConnections() {
+        List<Connection> evicted = new ArrayList<>();
+        synchronized (this) {
+            boolean isShort = calls.bytes > parts(WAITING_PARTS) / 2;
+            large.replaceAll((connection, wasBloated) -> {
+                boolean isBloated = isShort
+                        && connection.openCalls > 0
+                        && connection.bytes > LARGE_CONNECTION_BYTES + connection.openCalls * MAX_STREAM_BYTES;
+                if (isBloated && wasBloated) {
+                    evicted.add(connection);
+                    rejections.countEviction(Limit.HTTP_CALLS);
+                }
+                return isBloated;
+            });
+            evicted.forEach(Connection::close);
+        }
+        evicted.forEach(connection -> connection.evict.run());
     }
 
     private boolean hasElapsed(long graceStartNanos) {
@@ -260,7 +303,10 @@ public final class HttpBudget {
                         return false;
                     }
                     // Only idle connections can be closed, so the others must not take the room of new ones.
-                    boolean hasRoom = openCalls == 0 || calls.freeBytes() >= more;
+                    boolean hasRoom = openCalls == 0
+                            ? bytes + more <= LARGE_CONNECTION_BYTES
+                                    || connectionBytes - calls.bytes + more <= parts(IDLE_PARTS)
+                            : calls.freeBytes() >= more;
                     while (hasRoom && !fits(more, REQUEST_PARTS)) {
                         hasRoom = evictOldest(this, false, evicted);
                     }
@@ -289,6 +335,11 @@ public final class HttpBudget {
             connectionBytes += more;
             calls.bytes += openCalls > 0 ? more : 0;
             waiting.bytes += waitingCalls > 0 ? more : 0;
+            if (bytes > LARGE_CONNECTION_BYTES) {
+                large.putIfAbsent(this, false);
+            } else if (!large.isEmpty()) {
+                large.remove(this);
+            }
             record();
         }
 
@@ -316,15 +367,25 @@ public final class HttpBudget {
             }
         }
 
-        /** @throws FailureException {@code THROTTLED} at the limit */
-        public Call openCall() throws FailureException {
+        /**
+         * @param evict ends the call for a reason; called on any thread, and must not block
+         * @throws FailureException {@code THROTTLED} at the limit, or at the holder's fair share of it
+         */
+        public Call openCall(Holder holder, Consumer<Failure> evict) throws FailureException {
             synchronized (HttpBudget.this) {
-                if (isClosed || !calls.admits(this, openCalls)) {
-                    throw calls.reject();
+                boolean isFair = shortCalls.admits(holder.name(), 1, calls.room());
+                boolean isReserved = !(isFair && calls.admits(this, openCalls));
+                if (isClosed
+                        || (isReserved && (holder.kind() != Holder.Kind.ADMINISTRATOR || reservedCalls >= RESERVE))) {
+                    throw isFair
+                            ? calls.reject()
+                            : calls.reject(holder.name() + " has its fair share of the HTTP calls");
                 }
+                reservedCalls += isReserved ? 1 : 0;
+                shortCalls.add(holder.name(), 1);
                 calls.add(this, openCalls++, 1);
                 idle.remove(this);
-                return new Call(this);
+                return new Call(this, holder.name(), isReserved, evict);
             }
         }
 
@@ -345,28 +406,28 @@ public final class HttpBudget {
     /** The admission of one call, which keeps its connection from being closed. */
     public final class Call implements AutoCloseable {
         private final Connection connection;
-        private String holder = FairShares.ANONYMOUS;
-        private boolean isWaiting;
+        private final String holder;
+        private final boolean isReserved;
+        private final Consumer<Failure> evict;
+        private boolean isDisplaced;
 
-        private Call(Connection connection) {
+        private Call(Connection connection, String holder, boolean isReserved, Consumer<Failure> evict) {
             this.connection = connection;
+            this.holder = holder;
+            this.isReserved = isReserved;
+            this.evict = evict;
         }
 
         /**
          * Admits the call as a long poll or stream.
          *
-         * @throws FailureException {@code THROTTLED} at the limit, or at the principal's fair share of it
+         * @throws FailureException {@code THROTTLED} at the limit, unless the holder is under its fair share of it
          */
-        public void allowWaiting(String principal) throws FailureException {
-            synchronized (HttpBudget.this) {
-                if (!waitingByPrincipal.admits(principal, 1, waiting.room())) {
-                    throw waiting.reject("this principal has its fair share of the waiting HTTP calls");
-                }
-                if (!tryWait()) {
+        public void allowWaiting() throws FailureException {
+            if (!tryWait()) {
+                synchronized (HttpBudget.this) {
                     throw waiting.reject();
                 }
-                holder = principal;
-                waitingByPrincipal.add(holder, 1);
             }
         }
 
@@ -377,32 +438,64 @@ public final class HttpBudget {
          * @throws FailureException {@code THROTTLED} if the call must end
          */
         public void allowSlow() throws FailureException {
+            boolean isWaiting = tryWait();
             synchronized (HttpBudget.this) {
                 boolean isScarce = calls.bytes > parts(SCARCE_PARTS)
                         || calls.freeConnections() < (waiting.connectionsLeftFree - calls.connectionsLeftFree) / 2;
-                if (!tryWait() && isScarce) {
+                if (!isWaiting && isScarce) {
                     throw waiting.reject();
                 }
             }
         }
 
         private boolean tryWait() {
-            if (!isWaiting && waiting.admits(connection, connection.waitingCalls)) {
-                isWaiting = true;
-                waiting.add(connection, connection.waitingCalls++, 1);
-                record();
+            Call displaced = null;
+            try {
+                synchronized (HttpBudget.this) {
+                    if (isDisplaced || waitingCalls.contains(this)) {
+                        return !isDisplaced;
+                    }
+                    if (!waiting.admits(connection, connection.waitingCalls)) {
+                        SequencedSet<Call> others = waitingCalls.displacedBy(holder);
+                        if (others.isEmpty()) {
+                            return false;
+                        }
+                        displaced = others.getLast();
+                        displaced.isDisplaced = true;
+                        displaced.stopWaiting();
+                        rejections.countEviction(Limit.HTTP_WAITING_CALLS);
+                        // A stream frees less than a connection takes, so several may have to go before this one fits.
+                        if (waiting.freeBytes() < -parts(1) || waiting.freeConnections() < -RESERVE) {
+                            return false;
+                        }
+                    }
+                    shortCalls.add(holder, -1);
+                    waitingCalls.put(this, holder);
+                    waiting.add(connection, connection.waitingCalls++, 1);
+                    record();
+                    return true;
+                }
+            } finally {
+                if (displaced != null) {
+                    displaced.evict.accept(Evictor.displaced(Limit.HTTP_WAITING_CALLS, displaced.holder));
+                }
             }
-            return isWaiting;
+        }
+
+        private void stopWaiting() {
+            if (waitingCalls.remove(this)) {
+                waiting.add(connection, --connection.waitingCalls, -1);
+                shortCalls.add(holder, 1);
+            }
         }
 
         /** Call it once. */
         @Override
         public void close() {
             synchronized (HttpBudget.this) {
-                waitingByPrincipal.add(holder, -1);
-                if (isWaiting) {
-                    waiting.add(connection, --connection.waitingCalls, -1);
-                }
+                stopWaiting();
+                shortCalls.add(holder, -1);
+                reservedCalls -= isReserved ? 1 : 0;
                 calls.add(connection, --connection.openCalls, -1);
                 connection.becomeIdle();
                 record();

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
@@ -19,10 +20,13 @@ public final class ListingBudget {
     /** Larger listings leave a quarter of the budget, so that consumers can still fetch their offsets. */
     private static final long SMALL_BYTES = 256 << 10;
 
+    /** Only administrators may use this part of the room for small listings, and as much beyond that for large ones. */
+    private static final int RESERVE_DIVISOR = 16;
+
     private static final long RETRY_MS = 200;
 
     private final HeapAccount account;
-    private final FairShares principals = new FairShares();
+    private final FairShares holders = new FairShares();
     private final Rejections rejections = new Rejections();
 
     ListingBudget(HeapAccount account) {
@@ -30,7 +34,7 @@ public final class ListingBudget {
     }
 
     /** @param heldBytes what the request has acquired already */
-    synchronized void acquire(String principal, long heldBytes, long bytes) throws FailureException {
+    synchronized void acquire(Holder holder, long heldBytes, long bytes) throws FailureException {
         long totalBytes = heldBytes + bytes;
         if (totalBytes > forLarge(account.maxBytes())) {
             throw reject(Limit.LISTING_MEMORY.failure(
@@ -39,24 +43,31 @@ public final class ListingBudget {
         }
         long limitBytes = account.limitBytes();
         long freeBytes = (totalBytes > SMALL_BYTES ? forLarge(limitBytes) : limitBytes) - account.usedBytes();
+        if (holder.kind() == Holder.Kind.ADMINISTRATOR) {
+            freeBytes += totalBytes > SMALL_BYTES ? limitBytes / RESERVE_DIVISOR : 0;
+        } else if (totalBytes <= SMALL_BYTES) {
+            freeBytes -= limitBytes / RESERVE_DIVISOR;
+        }
         boolean isAlone = heldBytes == account.usedBytes();
         if (totalBytes > EXEMPT_BYTES
-                && (bytes > freeBytes || !(isAlone || principals.admits(principal, bytes, freeBytes)))) {
+                && (bytes > freeBytes || !(isAlone || holders.admits(holder.name(), bytes, freeBytes)))) {
             throw reject(Limit.LISTING_MEMORY
                     .failure(ErrorReason.THROTTLED, "this broker is building too many large responses; retry shortly")
                     .withRetryAfterMs(RETRY_MS));
         }
-        add(principal, bytes);
+        add(holder, bytes);
     }
 
     /** Releases if negative. */
-    void add(String principal, long bytes) {
+    void add(Holder holder, long bytes) {
         account.add(bytes);
-        principals.add(principal, bytes);
+        holders.add(holder.name(), bytes);
     }
 
     LimitUsage usage() {
-        return rejections.usage(Limit.LISTING_MEMORY, account.usedBytes(), account.limitBytes());
+        return rejections
+                .usage(Limit.LISTING_MEMORY, account.usedBytes(), account.limitBytes())
+                .heldBy(holders.largest(account.freeBytes()));
     }
 
     private static long forLarge(long limitBytes) {

@@ -1,7 +1,8 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.common.error.ErrorReason;
 
 /** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
@@ -15,21 +16,18 @@ public final class MemoryAccount implements AutoCloseable {
         /** Fetches, subscriptions and watches. */
         LONG_POLL(2);
 
-        private final int eighthsLeftFree;
+        final int eighthsLeftFree;
 
         Priority(int eighthsLeftFree) {
             this.eighthsLeftFree = eighthsLeftFree;
-        }
-
-        private boolean admits(ByteBudget budget, long bytes) {
-            return this == NORMAL || budget.fitsBefore(budget.limitBytes() / 8 * eighthsLeftFree, bytes);
         }
     }
 
     private final ClientMemory memory;
     private final ClientMemory.Shares shares;
     private volatile ClientMemory.Shares charged;
-    private String principal = FairShares.ANONYMOUS;
+    private volatile Holder holder = Holder.BROKER;
+    private boolean isTracked;
     private long listingBytes;
     private long responseBytes;
     private long requestBytes;
@@ -46,26 +44,46 @@ public final class MemoryAccount implements AutoCloseable {
         this.charged = shares;
     }
 
-    /** Makes the account's memory count to this principal's fair shares too, as soon as the client is known. */
-    public synchronized void setPrincipal(String name) {
-        if (name.equals(principal)) {
+    /** Makes the account's memory count to this holder's fair shares too. What it has already is not checked. */
+    public synchronized void setHolder(Holder next) {
+        if (next.equals(holder)) {
             return;
         }
-        var next = new ClientMemory.Shares(
-                shares.produce().of(name),
-                shares.responses().of(name),
-                shares.requests().of(name));
-        memory.requests().transfer(charged.requests(), next.requests(), requestBytes, largeRequestBytes);
-        memory.responses().transfer(charged.responses(), next.responses(), responseBytes, largeResponseBytes);
-        memory.listings().add(principal, -listingBytes);
-        memory.listings().add(name, listingBytes);
-        charged = next;
-        principal = name;
+        var moved = new ClientMemory.Shares(
+                shares.produce().of(next),
+                shares.responses().of(next),
+                shares.requests().of(next));
+        memory.requests().transfer(charged.requests(), moved.requests(), requestBytes, largeRequestBytes);
+        memory.responses().transfer(charged.responses(), moved.responses(), responseBytes, largeResponseBytes);
+        memory.listings().add(holder, -listingBytes);
+        memory.listings().add(next, listingBytes);
+        charged = moved;
+        holder = next;
     }
 
-    /** Whether the principal may keep what it holds of the request budget. */
-    public boolean isWithinFairShare() {
-        return memory.requests().isWithinFairShare(charged.requests());
+    /** {@link Holder#BROKER} until it is set. */
+    public Holder holder() {
+        return holder;
+    }
+
+    /** Sets or replaces the way to end the request if its holder must make room. Without one, it is never ended. */
+    public synchronized void onEviction(Evictor.Eviction eviction) {
+        if (!closed) {
+            isTracked = true;
+            memory.evictor().track(this, eviction);
+        }
+    }
+
+    /** Ends the request, which releases its memory shortly after. The caller must hold no lock. */
+    public void evict(Failure reason) {
+        memory.evictor().evict(this, reason);
+    }
+
+    /** What the account has of the request or the response budget, in large or in regular acquisitions. */
+    synchronized long heldBytes(ByteBudget budget, boolean isLarge) {
+        boolean isRequests = budget.equals(memory.requests());
+        long largeBytes = isRequests ? largeRequestBytes : largeResponseBytes;
+        return isLarge ? largeBytes : (isRequests ? requestBytes : responseBytes) - largeBytes;
     }
 
     /**
@@ -78,7 +96,7 @@ public final class MemoryAccount implements AutoCloseable {
         if (closed) {
             throw new FailureException(ErrorReason.THROTTLED, "the request has ended");
         }
-        memory.listings().acquire(principal, listingBytes, bytes);
+        memory.listings().acquire(holder, listingBytes, bytes);
         listingBytes += bytes;
     }
 
@@ -93,7 +111,7 @@ public final class MemoryAccount implements AutoCloseable {
     public synchronized void releaseListing(long bytes) {
         long released = Math.min(bytes, listingBytes);
         if (released > 0) {
-            memory.listings().add(principal, -released);
+            memory.listings().add(holder, -released);
             listingBytes -= released;
         }
     }
@@ -151,9 +169,7 @@ public final class MemoryAccount implements AutoCloseable {
 
     /** Reserves memory for request state. Returns false if the budget is exhausted or the account is closed. */
     public synchronized boolean reserve(long bytes) {
-        boolean reserved = !closed
-                && priority.admits(memory.requests(), bytes)
-                && memory.requests().tryAcquire(charged.requests(), bytes);
+        boolean reserved = !closed && memory.requests().tryAcquire(charged.requests(), bytes, priority.eighthsLeftFree);
         requestBytes += reserved ? bytes : 0;
         largeRequestBytes += reserved && memory.requests().isLarge(bytes) ? bytes : 0;
         return reserved;
@@ -187,6 +203,9 @@ public final class MemoryAccount implements AutoCloseable {
         releaseListing(listingBytes);
         release(requestBytes);
         closed = true;
+        if (isTracked) {
+            memory.evictor().forget(this);
+        }
         onClose.run();
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.Ids;
@@ -41,7 +42,11 @@ final class ReportMessages {
                         .setId(usage.limit().id())
                         .setUsed(usage.used())
                         .setMax(usage.max())
-                        .setRejections(usage.rejections()));
+                        .setRejections(usage.rejections())
+                        .setEvictions(usage.evictions())
+                        .setHolder(usage.largest().holder())
+                        .setHolderUsed(usage.largest().used())
+                        .setHolderNearShare(usage.largest().isNearShare()));
         report.replicas()
                 .forEach((group, replica) -> wire.addReplicas(encode(replica).setGroupId(group.value())));
         return wire.build();
@@ -107,7 +112,13 @@ final class ReportMessages {
     /** Omits a limit that only a newer release knows. */
     private static Optional<LimitUsage> decode(GetReportResponse.Limit wire) {
         return Limit.of(wire.getId())
-                .map(limit -> new LimitUsage(limit, wire.getUsed(), wire.getMax(), wire.getRejections()));
+                .map(limit -> new LimitUsage(
+                        limit,
+                        wire.getUsed(),
+                        wire.getMax(),
+                        wire.getRejections(),
+                        wire.getEvictions(),
+                        new Holding(wire.getHolder(), wire.getHolderUsed(), wire.getHolderNearShare())));
     }
 
     private static Problem decode(GetReportResponse.Problem wire) {

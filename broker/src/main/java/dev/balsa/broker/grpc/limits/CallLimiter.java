@@ -17,6 +17,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Charges every call to the request budget, and rejects excess calls, long polls first. */
 public final class CallLimiter implements ServerInterceptor {
@@ -54,15 +55,22 @@ public final class CallLimiter implements ServerInterceptor {
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         CallTracer tracer = CallTracer.current();
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-        tracer.memory().setPriority(priority(method));
-        if (callBytes > 0 && !tracer.memory().reserve(callBytes)) {
-            return GrpcErrors.reject(call, throttled("too many calls are open at this broker, or on this connection"));
+        Failure rejection = charge(tracer, method);
+        if (rejection != null) {
+            return GrpcErrors.reject(call, rejection);
         }
         call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
         if (!isHot(hot, method)) {
             tracer.parseLater();
         }
         return next.startCall(call, headers);
+    }
+
+    /** Charges a call unless that has been done, and returns null or the reason to reject it. */
+    public @Nullable Failure charge(CallTracer tracer, MethodDescriptor<?, ?> method) {
+        tracer.memory().setPriority(priority(method));
+        tracer.charge(callBytes);
+        return tracer.rejection();
     }
 
     /** Whether the names include that of the method or of its service, or it is a peer method of the data path. */

@@ -1,10 +1,16 @@
 package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Holder;
+import dev.balsa.broker.security.access.Principal;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -23,12 +29,23 @@ public final class CallTracer extends ServerStreamTracer {
 
     private static final long NOT_WAITING = Long.MIN_VALUE;
 
+    /** Only health checks are parsed without a login, and their request is the name of a service. */
+    private static final long MAX_BYTES_WITHOUT_LOGIN = 4 << 10;
+
     private final ClientConnections connections;
     private volatile @Nullable ClientConnection connection;
     private @Nullable MemoryAccount account;
     private volatile boolean isClosed;
     private volatile boolean isParsedLater;
     private volatile boolean awaitsRequest;
+    private volatile boolean isProbe;
+    private volatile boolean isForwarded;
+    private volatile Context.@Nullable CancellableContext streamContext;
+    // The admission. gRPC runs the steps of a call's start one after the other.
+    private boolean isCharged;
+    private long callBytes;
+    private @Nullable Failure rejection;
+    private @Nullable CompletableFuture<Principal> login;
     /** When the broker began to wait for the client to send or read, or {@link #NOT_WAITING}. */
     private volatile long waitingSinceNanos = NOT_WAITING;
 
@@ -60,6 +77,100 @@ public final class CallTracer extends ServerStreamTracer {
             account = new MemoryAccount(connections.budgets(), connection().shares);
         }
         return account;
+    }
+
+    /** Keeps the login that began when the call arrived, so that its credentials are checked once. */
+    public void setLogin(CompletableFuture<Principal> started) {
+        login = started;
+    }
+
+    public @Nullable CompletableFuture<Principal> login() {
+        return login;
+    }
+
+    /** The IP address of the client, on a gRPC listener. */
+    public String host() {
+        return connection().holder().host();
+    }
+
+    /** Counts the call to the client whose login is pending, or has failed. */
+    public void awaitLogin() {
+        memory().setHolder(Holder.beforeLogin(host()));
+    }
+
+    /**
+     * Counts a health check, which needs no login. A watch counts to the user of its connection once there is one. A
+     * single check never does, since a proxy must not take one user's rejection for a failure of the broker.
+     */
+    public void identifyProbe(MethodDescriptor<?, ?> method) {
+        isProbe = method.getType() != MethodType.UNARY;
+        Holder holder = connection().holder();
+        memory().setHolder(isProbe ? holder.asApplication() : Holder.beforeLogin(holder.host()));
+    }
+
+    /** Counts the call and its connection to a principal. A call that is charged already must fit its share. */
+    public void identify(Principal principal, String host, String listener, MethodDescriptor<?, ?> method) {
+        Holder holder = connections.holder(principal, host, listener, method);
+        if (rejection != null || holder.kind() == Holder.Kind.BROKER) {
+            return;
+        }
+        long chargedBytes = callBytes;
+        memory().release(chargedBytes);
+        callBytes = 0;
+        memory().setHolder(holder);
+        rejection = connection().onRequest(holder);
+        reserve(chargedBytes);
+    }
+
+    boolean isIdentified() {
+        Holder.Kind kind = memory().holder().kind();
+        return kind == Holder.Kind.APPLICATION || kind == Holder.Kind.ADMINISTRATOR;
+    }
+
+    void onConnectionIdentified(Holder holder) {
+        if (isProbe) {
+            memory().setHolder(holder.asApplication());
+        }
+    }
+
+    /** Charges the fixed cost of the call, unless that has been tried. */
+    void charge(long bytes) {
+        if (!isCharged) {
+            isCharged = true;
+            reserve(bytes);
+        }
+    }
+
+    private void reserve(long bytes) {
+        if (rejection != null || bytes == 0) {
+            return;
+        }
+        if (memory().reserve(bytes)) {
+            callBytes = bytes;
+        } else {
+            rejection = CallLimiter.throttled(
+                    memory().holder().name() + " has too many open calls at this broker, or on this connection");
+        }
+    }
+
+    /** The reason why the call must not start, or null. */
+    @Nullable
+    Failure rejection() {
+        return rejection;
+    }
+
+    /** Whether a status would wait behind responses that the client does not read. */
+    boolean hasUnreadResponses() {
+        return waitingSinceNanos != NOT_WAITING && !awaitsRequest;
+    }
+
+    /** Resets the stream, which discards its unread responses and spares the other calls of a proxy's connection. */
+    void reset(Failure reason) {
+        Context.CancellableContext context = streamContext;
+        // gRPC has no method for this. It resets a stream only if its context ends as by a deadline.
+        if (context == null || !context.cancel(new TimeoutException(reason.message()))) {
+            connection().evict(reason.message());
+        }
     }
 
     /** Records whether the broker is waiting for the client. Repeated calls keep the original start time. */
@@ -107,6 +218,10 @@ public final class CallTracer extends ServerStreamTracer {
             return;
         }
         attachTo(owner);
+        if (Context.current() instanceof Context.CancellableContext context) {
+            streamContext = context;
+        }
+        memory().onEviction((reason, _) -> reset(reason));
         MethodType type = call.getMethodDescriptor().getType();
         if (type.clientSendsOneMessage()) {
             // A unary request is due now, whereas a stream may stay idle indefinitely.
@@ -123,6 +238,11 @@ public final class CallTracer extends ServerStreamTracer {
         long before = partialBytes;
         partialBytes = before + bytes;
         connection().addPartialBytes(bytes);
+        if (before <= MAX_BYTES_WITHOUT_LOGIN
+                && partialBytes > MAX_BYTES_WITHOUT_LOGIN
+                && memory().holder().kind() == Holder.Kind.NO_LOGIN) {
+            reset(CallLimiter.throttled("a request without a login is too large"));
+        }
         if (before == 0 || partialBytes / PROGRESS_BYTES > before / PROGRESS_BYTES) {
             long now = connections.nowNanos();
             lastProgressNanos = now;
@@ -200,6 +320,15 @@ public final class CallTracer extends ServerStreamTracer {
             connection = owner;
             owner.opened(this);
         }
+    }
+
+    /** Whether this listener's transport can end the call. HTTP ends its calls by itself. */
+    boolean isEvictedHere() {
+        return streamContext != null || isForwarded;
+    }
+
+    void markForwarded() {
+        isForwarded = true;
     }
 
     private ClientConnection connection() {

@@ -1,11 +1,15 @@
 package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Holder;
 import io.grpc.Attributes;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The memory usage and open calls of one client connection. Thread-safe unless noted. */
 final class ClientConnection {
@@ -28,6 +32,7 @@ final class ClientConnection {
     private volatile long sentNanos;
     private volatile boolean isPaused;
     private volatile boolean isLarge;
+    private volatile ConnectionBudget.@Nullable Connection place;
 
     /**
      * @param openedNanos on the monotonic clock
@@ -39,6 +44,34 @@ final class ClientConnection {
         this.receivedNanos = openedNanos;
         this.sentNanos = openedNanos;
         this.evict = evict;
+    }
+
+    /** Set for the connections of a gRPC listener. */
+    void setPlace(ConnectionBudget.Connection admitted) {
+        place = admitted;
+    }
+
+    /** That of the latest call. */
+    Holder holder() {
+        ConnectionBudget.Connection admitted = place;
+        return admitted == null ? Holder.BROKER : admitted.holder();
+    }
+
+    /** Counts the connection to the holder of a call. If that returns an error, the connection is being closed. */
+    @Nullable
+    Failure onRequest(Holder holder) {
+        ConnectionBudget.Connection admitted = place;
+        if (admitted == null) {
+            return null;
+        }
+        boolean isFirst = admitted.holder().kind() == Holder.Kind.NO_LOGIN;
+        Failure rejection = admitted.onRequest(holder);
+        if (rejection != null) {
+            evict(rejection.message());
+        } else if (isFirst) {
+            openCalls.forEach(call -> call.onConnectionIdentified(holder));
+        }
+        return rejection;
     }
 
     void opened(CallTracer call) {

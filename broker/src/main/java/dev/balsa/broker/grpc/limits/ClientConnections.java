@@ -1,14 +1,19 @@
 package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.limit.Holder;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.TransferProgress;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,14 +31,32 @@ public final class ClientConnections {
 
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** Their calls may use the reserve for administrators. Every command starts by reading the metadata. */
+    private static final Pattern ADMINISTRATIVE = Pattern.compile(
+            "balsa\\.v1\\.(Backup|Cluster|Config|Maintenance|Membership|Metadata|Partition|Security|Topic)Service/.*"
+                    + "|.*/(List|Describe|Delete|Reset|Abort)(?!Offsets$).*");
+
+    private final Holders holders;
+    private final Map<String, Boolean> administrativeMethods = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
     private final ClientMemory budgets;
     private final InboundMemory inbound;
     private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
     private long nextCheckNanos;
 
-    /** @param inboundBytes limits the direct memory of partially received and unconsumed messages */
+    /** The signature of {@link dev.balsa.broker.api.access.AccessControl#holder}. */
+    public interface Holders {
+        Holder of(Principal principal, String host, String listener, boolean isAdministrative);
+    }
+
+    /** For a server whose calls no share limits. */
     public ClientConnections(MonotonicClock clock, ClientMemory budgets, long inboundBytes) {
+        this(clock, budgets, inboundBytes, (_, _, _, _) -> Holder.BROKER);
+    }
+
+    /** @param inboundBytes limits the direct memory of partially received and unconsumed messages */
+    public ClientConnections(MonotonicClock clock, ClientMemory budgets, long inboundBytes, Holders holders) {
+        this.holders = holders;
         this.clock = clock;
         this.budgets = budgets;
         this.inbound = new InboundMemory(inboundBytes);
@@ -47,6 +70,13 @@ public final class ClientConnections {
 
     ClientMemory budgets() {
         return budgets;
+    }
+
+    /** Returns the holder of a call of a method that this broker serves. */
+    public Holder holder(Principal principal, String host, String listener, MethodDescriptor<?, ?> method) {
+        boolean isAdministrative = administrativeMethods.computeIfAbsent(
+                method.getFullMethodName(), name -> ADMINISTRATIVE.matcher(name).matches());
+        return holders.of(principal, host, listener, isAdministrative);
     }
 
     InboundMemory inbound() {

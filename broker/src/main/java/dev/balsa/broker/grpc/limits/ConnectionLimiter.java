@@ -15,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -41,7 +42,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
     private final ClientConnections connections;
     private final EventLoopGroup loops;
-    private final ConnectionBudget budget;
+    private final ConnectionBudget.Listener budget;
     private final @Nullable SslContext tls;
 
     private final AtomicInteger rejecting = new AtomicInteger();
@@ -52,7 +53,10 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
      * @param tls encrypts the rejections; null for plaintext
      */
     public ConnectionLimiter(
-            ClientConnections connections, EventLoopGroup loops, ConnectionBudget budget, @Nullable SslContext tls) {
+            ClientConnections connections,
+            EventLoopGroup loops,
+            ConnectionBudget.Listener budget,
+            @Nullable SslContext tls) {
         this.tls = tls;
         this.connections = connections;
         this.loops = loops;
@@ -78,22 +82,23 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         Channel client = (Channel) message;
-        if (!budget.tryAcquire(ConnectionBudget.Protocol.GRPC)) {
-            reject(client);
-            return;
-        }
-        SocketAddress address = client.remoteAddress();
-        if (address == null) {
+        if (!(client.remoteAddress() instanceof InetSocketAddress address)) {
             // Already disconnected. Without an address its calls could not be attributed to it.
-            budget.release(ConnectionBudget.Protocol.GRPC);
             client.unsafe().closeForcibly();
             return;
         }
         ReadThrottle throttle = new ReadThrottle(connections, String.valueOf(address));
+        ConnectionBudget.Connection place =
+                budget.tryAccept(address.getAddress().getHostAddress(), throttle.connection()::evict);
+        if (place == null) {
+            reject(client);
+            return;
+        }
+        throttle.connection().setPlace(place);
         byAddress.put(address, throttle.connection());
         connections.opened(throttle.connection());
         client.closeFuture().addListener(closed -> {
-            budget.release(ConnectionBudget.Protocol.GRPC);
+            place.close();
             byAddress.remove(address, throttle.connection());
             connections.closed(throttle.connection());
         });
@@ -109,10 +114,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             return;
         }
         if (now == 1) {
-            LOG.warn(
-                    "Rejecting a connection from {}: the limit of {} is reached (max.connections)",
-                    client.remoteAddress(),
-                    budget.max());
+            LOG.warn("Rejecting a connection from {}: {}", client.remoteAddress(), budget.describeLimit());
         }
         client.closeFuture().addListener(closed -> rejecting.decrementAndGet());
         if (tls != null) {
@@ -138,10 +140,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         }
 
         private void sendGoAway(ChannelHandlerContext ctx) {
-            byte[] reason = ("this broker serves " + budget.max()
-                            + " connections already; share connections, close idle ones, or raise max.connections"
-                            + (budget.max() == budget.sockets().maxConnections() ? " and the broker's memory" : ""))
-                    .getBytes(StandardCharsets.UTF_8);
+            byte[] reason = budget.describeLimit().getBytes(StandardCharsets.UTF_8);
             ByteBuf frame = ctx.alloc().buffer();
             header(frame, 2 * Integer.BYTES + reason.length, GO_AWAY_FRAME);
             // The maximum last stream id makes in-flight calls fail instead of being retried transparently.

@@ -24,6 +24,7 @@ public final class ForwardedCalls implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         CallTracer tracer = new CallTracer(connections);
+        tracer.markForwarded();
         Context context = tracer.filterContext(Context.current());
         return new SimpleForwardingServerCallListener<>(Contexts.interceptCall(context, call, headers, next)) {
             @Override

@@ -1,5 +1,7 @@
 package dev.balsa.broker.grpc.limits;
 
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.Holder;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -11,7 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Limits the direct memory of inbound bytes that have not been parsed yet. HTTP/2 flow control limits them only
  * per stream, which is too weak for thousands of connections. Above the limit only a few large connections are
- * read at a time, so that messages complete and free their buffers. Thread-safe.
+ * read at a time, so that messages complete and free their buffers. Holders that have little are read anyway, so that
+ * the stalled messages of another cannot delay them. Thread-safe.
  */
 final class InboundMemory {
     /** The number of large connections that are still read above the limit. */
@@ -25,6 +28,7 @@ final class InboundMemory {
     private final long limitBytes;
     private final long connectionBytes;
     private final AtomicLong heldBytes = new AtomicLong();
+    private final FairShares holders = new FairShares();
     private final AtomicInteger readers = new AtomicInteger();
     private final Set<ReadThrottle> large = ConcurrentHashMap.newKeySet();
     private final ConcurrentLinkedDeque<ReadThrottle> waiting = new ConcurrentLinkedDeque<>();
@@ -58,6 +62,18 @@ final class InboundMemory {
         return bytes > ClientConnection.EXEMPT_BYTES;
     }
 
+    /** Releases if negative. */
+    void attribute(String holder, long bytes) {
+        holders.add(holder, bytes);
+    }
+
+    /** Such holders together have at most half of the limit. */
+    private boolean hasLittle(ReadThrottle throttle) {
+        Holder holder = throttle.connection().holder();
+        return (holder.kind() == Holder.Kind.APPLICATION || holder.kind() == Holder.Kind.ADMINISTRATOR)
+                && holders.held(holder.name()) <= limitBytes / 2 / Math.max(1, holders.holders());
+    }
+
     /** Records a connection's new usage, and pauses or evicts it if necessary. Runs on its event loop. */
     void changed(ReadThrottle throttle, long beforeBytes, long nowBytes) {
         long held = heldBytes.addAndGet(nowBytes - beforeBytes);
@@ -79,7 +95,7 @@ final class InboundMemory {
                 && nowBytes - throttle.connection().largestMessageBytes() > connectionBytes) {
             throttle.evict("more than " + connectionBytes
                     + " bytes of partial messages on one connection, while others wait; send fewer calls at once");
-        } else if (readers.get() > maxReaders(held)) {
+        } else if (readers.get() > maxReaders(held) && !hasLittle(throttle)) {
             readers.decrementAndGet();
             throttle.pause();
             waiting.add(throttle);
@@ -104,9 +120,13 @@ final class InboundMemory {
                 return;
             }
             expected += READER_BYTES;
-            readers.incrementAndGet();
-            next.resume(isLarge -> readers.addAndGet(isLarge ? 0 : -1));
+            resume(next);
         }
+    }
+
+    private void resume(ReadThrottle throttle) {
+        readers.incrementAndGet();
+        throttle.resume(isLarge -> readers.addAndGet(isLarge ? 0 : -1));
     }
 
     /** Polls, because usage also drops without a read when handlers consume buffered messages. */
@@ -116,6 +136,11 @@ final class InboundMemory {
                     () -> {
                         checkScheduled.set(false);
                         large.forEach(ReadThrottle::scheduleUsageUpdate);
+                        for (ReadThrottle paused : waiting) {
+                            if (hasLittle(paused) && waiting.remove(paused)) {
+                                resume(paused);
+                            }
+                        }
                         resumeReaders();
                         if (!waiting.isEmpty()) {
                             scheduleCheck(throttle);

@@ -22,6 +22,7 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
     private final CallTracer tracer;
     private final boolean chargesResponse;
     private boolean isClosed;
+    private volatile boolean isEvicted;
 
     @SuppressWarnings("unchecked") // The request type of a call appears only in its method descriptor.
     LimitedCall(ServerCall<?, R> call, MethodDescriptor<Q, R> method, CallTracer tracer, boolean chargesResponse) {
@@ -72,6 +73,24 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
             // gRPC's health service quotes the request in its errors.
             super.close(GrpcErrors.shorten(status), trailers);
         }
+    }
+
+    /** Ends the call with the reason if the client can receive it, and otherwise resets it. */
+    void evict(Failure reason, boolean isRepeated) {
+        isEvicted = true;
+        if (isRepeated || tracer.hasUnreadResponses()) {
+            tracer.reset(reason);
+        }
+        fail(tracer.awaitsRequest() ? reason : reason.withOutcomeUnknown());
+    }
+
+    boolean isEvicted() {
+        return isEvicted;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return isEvicted || super.isCancelled();
     }
 
     void fail(Failure failure) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
+import dev.balsa.broker.limit.FairShares;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
@@ -33,7 +34,11 @@ final class ReadThrottle extends ChannelDuplexHandler {
     private final ClientConnections connections;
     private final InboundMemory inbound;
     private final ClientConnection connection;
-    private @Nullable ChannelHandlerContext context;
+    private volatile @Nullable ChannelHandlerContext context;
+    /** A connection can be displaced before its event loop has registered it. */
+    private volatile @Nullable String evictionReason;
+
+    private String chargedHolder = FairShares.ANONYMOUS;
     private @Nullable Http2ConnectionHandler http2;
     private long heldBytes;
     private long uncountedBytes;
@@ -58,6 +63,9 @@ final class ReadThrottle extends ChannelDuplexHandler {
     @Override
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;
+        if (evictionReason != null) {
+            added.executor().execute(added::close);
+        }
     }
 
     @Override
@@ -137,6 +145,7 @@ final class ReadThrottle extends ChannelDuplexHandler {
     }
 
     private void scheduleEviction(String reason) {
+        evictionReason = reason;
         onLoop(ctx -> evict(reason));
     }
 
@@ -158,6 +167,14 @@ final class ReadThrottle extends ChannelDuplexHandler {
         long before = heldBytes;
         if (nowBytes != before) {
             heldBytes = nowBytes;
+            // Small messages never pause a connection, so they need not be attributed.
+            if (inbound.isLarge(before)) {
+                inbound.attribute(chargedHolder, -before);
+            }
+            if (inbound.isLarge(nowBytes)) {
+                chargedHolder = connection.holder().name();
+                inbound.attribute(chargedHolder, nowBytes);
+            }
             inbound.changed(this, before, nowBytes);
         }
     }

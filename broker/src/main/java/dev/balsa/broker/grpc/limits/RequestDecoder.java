@@ -3,7 +3,9 @@ package dev.balsa.broker.grpc.limits;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.peer.transport.DataPathMethod;
@@ -20,6 +22,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthGrpc;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -111,11 +114,17 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
                 && !RETURNING_RECORDS.contains(method.getFullMethodName())
                 && !DataPathMethod.returnsRecords(method);
         LimitedCall<Q, R> call = new LimitedCall<>(unparsed, method, tracer, chargesResponse);
-        // The call was charged before its client had logged in.
-        tracer.memory().setPrincipal(CallPrincipal.current().name());
-        if (!tracer.memory().isWithinFairShare()) {
-            call.fail(CallLimiter.throttled("this principal has too many open calls at this broker"));
+        if (!tracer.isIdentified() && !HealthGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+            CallOrigin origin = CallOrigin.current();
+            tracer.identify(CallPrincipal.current(), origin.host(), origin.listener(), method);
+        }
+        Failure rejection = tracer.rejection();
+        if (rejection != null) {
+            call.fail(rejection);
             return new ServerCall.Listener<>() {};
+        }
+        if (tracer.isEvictedHere()) {
+            tracer.memory().onEviction(call::evict);
         }
         return new Requests(call, handler.startCall(call, headers), tracer);
     }
@@ -137,7 +146,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         @Override
         public void onMessage(InputStream stream) {
             tracer.parsed();
-            if (isRejected) {
+            if (isRejected || call.isEvicted()) {
                 return;
             }
             Q request;
@@ -238,7 +247,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
             if (!isRejected && !hasRequest && method.getType().clientSendsOneMessage()) {
                 reject(RequestScanner.invalid("the call has no request; send exactly one"));
             }
-            if (!isRejected) {
+            if (!isRejected && !call.isEvicted()) {
                 listener.onHalfClose();
             }
         }
@@ -250,7 +259,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
 
         @Override
         public void onComplete() {
-            if (isRejected) {
+            if (isRejected || call.isEvicted()) {
                 // The handler did not close the call, so this is how it learns of the end.
                 listener.onCancel();
             } else {

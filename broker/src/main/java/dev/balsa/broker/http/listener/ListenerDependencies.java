@@ -20,5 +20,5 @@ public record ListenerDependencies(
         ListenerSecurity security,
         ClientMemory memory,
         RequestObserver observer,
-        ConnectionBudget connections,
+        ConnectionBudget.Listener connections,
         BooleanSupplier isPaused) {}

@@ -1,6 +1,7 @@
 package dev.balsa.broker.http.metrics;
 
 import dev.balsa.broker.cluster.health.BrokerConditions;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
@@ -19,6 +20,12 @@ public record ConditionMetrics(Supplier<BrokerConditions> conditions) implements
             samples.add(Metric.LIMIT_MAX, (double) usage.max(), limit);
             samples.add(Metric.LIMIT_LEVEL, level(usage.level()), limit);
             samples.add(Metric.LIMIT_REJECTIONS, (double) usage.rejections(), limit);
+            samples.add(Metric.LIMIT_EVICTIONS, (double) usage.evictions(), limit);
+            Holding largest = usage.largest();
+            // Among small holders the largest changes all the time, and each would become a time series.
+            if (largest.isNearShare() || (largest.used() > 0 && largest.used() >= usage.max() / 10)) {
+                samples.add(Metric.LIMIT_LARGEST_HOLDER_USED, (double) largest.used(), limit, largest.holder());
+            }
         }
         samples.add(Metric.CERTIFICATE_REMAINING_SECONDS, seconds(current.certificateRemainingMs()));
         samples.add(Metric.DISK_FULL_IN_SECONDS, seconds(current.diskFullInMs()));

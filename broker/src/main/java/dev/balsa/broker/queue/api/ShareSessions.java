@@ -48,7 +48,8 @@ public final class ShareSessions {
     }
 
     public synchronized LimitUsage usage() {
-        return new LimitUsage(Limit.SHARE_SESSIONS, account.usedBytes(), account.limitBytes() / 2, rejections);
+        return new LimitUsage(Limit.SHARE_SESSIONS, account.usedBytes(), account.limitBytes() / 2, rejections)
+                .heldBy(principals.largest(account.limitBytes() / 2 - account.usedBytes()));
     }
 
     HeapAccount account() {

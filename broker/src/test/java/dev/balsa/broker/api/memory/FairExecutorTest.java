@@ -3,6 +3,7 @@ package dev.balsa.broker.api.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.balsa.broker.limit.Holder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,49 @@ class FairExecutorTest {
         request(busy).execute(() -> ran.add("a4"));
         runPool();
         assertEquals(List.of("a1", "b", "a2", "a3", "a4"), ran);
+    }
+
+    @Test
+    void holderWithManyConnectionsDelaysAnotherByFourTasks() {
+        for (int i = 0; i < 100; i++) {
+            request("User:busy", new ClientMemory.Shares()).execute(() -> ran.add("busy"));
+        }
+        request("User:quiet", new ClientMemory.Shares()).execute(() -> ran.add("quiet"));
+        runPool();
+
+        assertEquals(4, ran.indexOf("quiet"));
+        assertEquals(101, ran.size());
+    }
+
+    @Test
+    void usersOfOneConnectionTakeTurns() {
+        var proxy = new ClientMemory.Shares();
+        for (int i = 0; i < 100; i++) {
+            request("User:busy", proxy).execute(() -> ran.add("busy"));
+        }
+        request("User:quiet", proxy).execute(() -> ran.add("quiet"));
+        runPool();
+
+        assertEquals(1, ran.indexOf("quiet"));
+    }
+
+    @Test
+    void tasksOfACallKeepTheirOrderAcrossItsLogin() {
+        var call = new MemoryAccount(memory, new ClientMemory.Shares());
+        Executor steps = fair.forCall(call);
+        steps.execute(() -> ran.add("login"));
+        call.setHolder(Holder.of("User:shop", ""));
+        steps.execute(() -> ran.add("request"));
+        assertEquals(1, pool.size());
+        runPool();
+
+        assertEquals(List.of("login", "request"), ran);
+    }
+
+    private Executor request(String principal, ClientMemory.Shares connection) {
+        var account = new MemoryAccount(memory, connection);
+        account.setHolder(Holder.of(principal, ""));
+        return fair.forConnectionOf(account);
     }
 
     @Test

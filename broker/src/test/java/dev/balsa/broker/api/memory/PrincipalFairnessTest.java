@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ class PrincipalFairnessTest {
 
     private MemoryAccount connection(String principal) {
         MemoryAccount account = new MemoryAccount(memory, new ClientMemory.Shares());
-        account.setPrincipal(principal);
+        account.setHolder(Holder.of(principal, ""));
         return account;
     }
 
@@ -49,30 +50,37 @@ class PrincipalFairnessTest {
     @ParameterizedTest
     @EnumSource
     void principalWithManyConnectionsLeavesRoomForOthers(Budget budget) {
-        assertEquals(48, takeAll(budget, "User:greedy").size());
-        assertEquals(12, takeAll(budget, "User:other").size());
+        // A sixteenth of the request budget is the reserve.
+        assertEquals(
+                budget == Budget.REQUESTS ? 45 : 48,
+                takeAll(budget, "User:greedy").size());
+        assertEquals(
+                budget == Budget.REQUESTS ? 11 : 12,
+                takeAll(budget, "User:other").size());
     }
 
     @ParameterizedTest
     @EnumSource
-    void clientsWithoutCredentialsMayUseTheWholeBudget(Budget budget) {
-        assertEquals(64, takeAll(budget, Principal.ANONYMOUS.name()).size());
+    void anonymousClientsHaveTheShareOfOnePrincipal(Budget budget) {
+        assertEquals(
+                budget == Budget.REQUESTS ? 45 : 48,
+                takeAll(budget, Principal.ANONYMOUS.name()).size());
     }
 
     @Test
     void idlePrincipalHoldsNothing() {
         takeAll(Budget.REQUESTS, "User:a").forEach(MemoryAccount::close);
         takeAll(Budget.REQUESTS, "User:b").forEach(MemoryAccount::close);
-        assertEquals(48, takeAll(Budget.REQUESTS, "User:a").size());
+        assertEquals(45, takeAll(Budget.REQUESTS, "User:a").size());
     }
 
     @Test
-    void memoryFromBeforeTheLoginCounts() {
+    void memoryMovesWithItsAccountToAnotherHolder() {
         List<MemoryAccount> calls = takeAll(Budget.REQUESTS, Principal.ANONYMOUS.name());
-        calls.forEach(call -> call.setPrincipal("User:a"));
-        assertFalse(calls.getFirst().isWithinFairShare());
+        calls.forEach(call -> call.setHolder(Holder.of("User:a", "")));
+        assertFalse(connection("User:a").reserve(MIB));
         calls.forEach(MemoryAccount::close);
-        assertEquals(48, takeAll(Budget.REQUESTS, "User:a").size());
+        assertEquals(45, takeAll(Budget.REQUESTS, "User:a").size());
     }
 
     @Test
