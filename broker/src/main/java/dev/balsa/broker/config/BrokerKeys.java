@@ -285,7 +285,7 @@ public final class BrokerKeys {
             "max.connections",
             ConfigType.number(1, 1_000_000),
             "4000",
-            "Maximum number of client connections, over gRPC and Kafka's protocol together. Each uses up to 50 KiB of heap. A low open file limit lowers it.");
+            "Maximum number of client connections, over gRPC and Kafka's protocol together. Each uses up to 50 KiB of heap. A low open file limit lowers it. Set for one listener, it limits that listener in addition.");
     public static final ConfigKey<Integer> MAX_CALLS_PER_CONNECTION = key(
             "max.calls.per.connection",
             ConfigType.number(1, 10_000),
