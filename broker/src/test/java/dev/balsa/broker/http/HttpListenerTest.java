@@ -11,6 +11,7 @@ import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.testing.HangGuard;
 import dev.balsa.common.net.Endpoint;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -22,9 +23,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.eclipse.jetty.server.Handler;
@@ -41,32 +42,24 @@ class HttpListenerTest implements NodeAccess {
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final NodeMetrics metrics = new NodeMetrics(() -> true, List::of);
-    private final CountDownLatch release = new CountDownLatch(1);
-    private final AtomicInteger blocked = new AtomicInteger();
+    private final Queue<Callback> open = new ConcurrentLinkedQueue<>();
     private volatile NodeStatus status = new NodeStatus(true, List.of());
     private Duration timeout = HangGuard.TIMEOUT;
     private HttpListener listener;
 
     @BeforeEach
     void start() throws IOException {
-        HttpExtension blocking = _ -> new Handler.Abstract() {
+        HttpExtension unfinished = _ -> new Handler.Abstract() {
             @Override
-            public boolean handle(Request request, Response response, Callback callback) throws Exception {
-                if (!Request.getPathInContext(request).equals("/block")) {
-                    return false;
-                }
-                blocked.incrementAndGet();
-                release.await();
-                callback.succeeded();
-                return true;
+            public boolean handle(Request request, Response response, Callback callback) {
+                return Request.getPathInContext(request).equals("/block") && open.add(callback);
             }
         };
-        listener = HttpListener.start(Endpoint.parse("127.0.0.1:0"), this, metrics, List.of(blocking));
+        listener = HttpListener.start(Endpoint.parse("127.0.0.1:0"), this, metrics, List.of(unfinished));
     }
 
     @AfterEach
     void stop() throws Exception {
-        release.countDown();
         client.shutdownNow();
         listener.stop();
     }
@@ -82,19 +75,44 @@ class HttpListenerTest implements NodeAccess {
     }
 
     @Test
-    void blockedExtensionsStarveNeitherProbesNorScrapes() throws Exception {
+    void unfinishedResponsesOfExtensionsStarveNoOtherRequest() throws Exception {
         List<CompletableFuture<HttpResponse<Void>>> responses = Stream.generate(
                         () -> client.sendAsync(request("/block").build(), HttpResponse.BodyHandlers.discarding()))
                 .limit(40)
                 .toList();
-        Awaitility.await().until(() -> blocked.get() >= 16);
+        Awaitility.await().until(() -> open.size() == 40);
+
         assertEquals("200 ok\n", get("/healthz"));
         assertTrue(get("/metrics").contains("\njvm_memory_used_bytes{"));
-        assertEquals(16, blocked.get());
-
-        release.countDown();
-        Awaitility.await().until(() -> responses.stream().allMatch(CompletableFuture::isDone));
         assertTrue(get("/nothing").startsWith("404 "));
+        open.forEach(Callback::succeeded);
+        Awaitility.await().until(() -> responses.stream().allMatch(CompletableFuture::isDone));
+    }
+
+    @Test
+    void unreadScrapesGiveWayToANewOne() throws Exception {
+        // The preface, and settings with a window of 0 for every stream.
+        var frames = new StringBuilder("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\4\0\0\0\0\0\0\4\0\0\0\0");
+        String headers = "\202\206\4\10/metrics\1\11localhost";
+        for (int stream = 1; stream < 16; stream += 2) {
+            frames.append("\0\0" + (char) headers.length() + "\1\5\0\0\0" + (char) stream + headers);
+        }
+        try (Socket socket = new Socket("127.0.0.1", listener.port())) {
+            socket.setSoTimeout((int) timeout.toMillis());
+            socket.getOutputStream().write(frames.toString().getBytes(StandardCharsets.ISO_8859_1));
+            var input = new DataInputStream(socket.getInputStream());
+            int responses = 0;
+            int resets = 0;
+            while (responses < 8) {
+                int lengthAndType = input.readInt();
+                input.skipNBytes(5 + (lengthAndType >>> 8));
+                responses += (lengthAndType & 0xff) == 1 ? 1 : 0;
+                resets += (lengthAndType & 0xff) == 3 ? 1 : 0;
+            }
+
+            assertTrue(resets >= 3, "only four responses are kept in memory");
+            assertTrue(get("/metrics").startsWith("200 "));
+        }
     }
 
     @Test

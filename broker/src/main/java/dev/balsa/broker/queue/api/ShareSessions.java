@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.security.access.Principal;
@@ -97,7 +98,7 @@ public final class ShareSessions {
             throw reject("this broker has no memory for another share session");
         }
         if (cached == null
-                && !principals.admits(key.principal(), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
+                && !principals.admits(holder(key), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
             throw reject("this principal uses its fair share of the memory for share sessions");
         }
         Cached previous = cached == null ? new Cached(new ShareSession(key), connection, 0, 0) : cached;
@@ -113,16 +114,20 @@ public final class ShareSessions {
         long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
         if (growthBytes > 0
                 && (growthBytes > account.freeBytes()
-                        || !principals.admits(key.principal(), growthBytes, account.freeBytes()))) {
+                        || !principals.admits(holder(key), growthBytes, account.freeBytes()))) {
             throw reject("this broker has no memory for further partitions of share sessions");
         }
         ShareSession.Iteration iteration = session.begin(request);
         long sizeBytes = sizeBytes(session.sizeWith(List.of()));
         account.add(sizeBytes - previous.sizeBytes());
-        principals.add(key.principal(), sizeBytes - previous.sizeBytes());
+        principals.add(holder(key), sizeBytes - previous.sizeBytes());
         int nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
         sessions.put(key, new Cached(session, owner, nextEpoch, sizeBytes));
         return iteration;
+    }
+
+    private static String holder(ShareMember key) {
+        return Holder.of(key.principal(), "").name();
     }
 
     private static long sizeBytes(int partitions) {
@@ -145,7 +150,7 @@ public final class ShareSessions {
         Cached removed = Objects.requireNonNull(sessions.remove(key));
         removed.owner().keys.remove(key);
         account.add(-removed.sizeBytes());
-        principals.add(key.principal(), -removed.sizeBytes());
+        principals.add(holder(key), -removed.sizeBytes());
         return removed.session();
     }
 }
