@@ -16,6 +16,7 @@ from ._records import TopicPartition
 from ._security import Security
 from ._transport import Transport
 from ._window import MAX_FACTOR, REQUEST_TIMEOUT, TransferWindow
+from ._urls import check_addresses
 from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
 
 log = logging.getLogger("balsa")
@@ -51,6 +52,7 @@ class Cluster:
     ) -> None:
         addresses = bootstrap.split(",") if isinstance(bootstrap, str) else bootstrap
         self._bootstrap = [address.strip() for address in addresses]
+        check_addresses(self._bootstrap)
         if not self._bootstrap or not all(address.rpartition(":")[2].isdigit() for address in self._bootstrap):
             raise ValueError(f"bootstrap is {bootstrap!r}; use one or more host:port")
         self.id = ""

@@ -1,4 +1,5 @@
 import base64
+import difflib
 import logging
 import os
 import re
@@ -6,13 +7,14 @@ import socket
 import ssl
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
 import grpc
 
 from ._errors import AttemptError
+from ._urls import redact
 
 log = logging.getLogger("balsa")
 
@@ -51,7 +53,25 @@ class Security:
     token_file: str | os.PathLike[str] | None = None
     tls: bool = True
 
+    def __new__(cls, **options: Any) -> "Security":
+        known = [option.name for option in fields(cls)]
+        for name in options:
+            if name not in known:
+                similar = "".join(f" did you mean {each}?" for each in difflib.get_close_matches(name, known, 1))
+                raise TypeError(f"{name} is not a security option;{similar} use {', '.join(known)}")
+        return super().__new__(cls)
+
     def __post_init__(self) -> None:
+        # None or an empty string, as from a missing environment variable, must not turn TLS off.
+        if not isinstance(self.tls, bool):
+            raise TypeError(f"tls must be True or False, not of type {type(self.tls).__name__}")
+        for name, value in ("user", self.user), ("password", self.password), ("token", self.token):
+            if not (value is None or isinstance(value, str) or (name == "token" and callable(value))):
+                raise TypeError(f"{name} must be a string, not of type {type(value).__name__}")
+            if value == "":
+                raise ValueError(f"{name} is empty; set it, or leave it out")
+        if not self.tls and self.user is None and self.token is None and self.token_file is None:
+            raise ValueError("tls=False needs a user or a token; for plaintext without a login, leave out security")
         if not self.tls and (self.ca_file is not None or self.certificate_file is not None):
             raise ValueError("ca_file and certificate_file need TLS; remove them, or tls=False")
         if (self.certificate_file is None) != (self.key_file is None):
@@ -68,6 +88,8 @@ class Credentials:
     """The current content of the files that a Security names. Used under the transport's lock, except explain."""
 
     def __init__(self, security: Security) -> None:
+        if not isinstance(security, Security):
+            raise TypeError(f"security must be a balsa.Security or None, not of type {type(security).__name__}")
         self._security = security
         self._pem = self._read_pem()
         self._context = self._validate_pem()
@@ -106,7 +128,10 @@ class Credentials:
         try:
             text = (token() if callable(token) else token).strip()
         except Exception as error:
-            raise AttemptError("CREDENTIALS_MISSING", f"the token function failed with {error!r}") from error
+            # The error may quote the URL of a token endpoint, and a traceback would show it again.
+            shown = redact(repr(error))
+            cause = error if shown == repr(error) else None
+            raise AttemptError("CREDENTIALS_MISSING", f"the token function failed with {shown}") from cause
         if not _TOKEN.fullmatch(text):
             raise AttemptError("CREDENTIALS_INVALID", "the token is empty or malformed; give a JWT without 'Bearer'")
         return (("authorization", f"Bearer {text}"),)

@@ -5,14 +5,26 @@ import { checkServerIdentity, connect, createSecureContext, type SecureContext }
 import { credentials, Metadata, type ChannelCredentials } from '@grpc/grpc-js';
 import { hostOf } from './channel.js';
 import { BalsaError } from './errors.js';
-import { checkTypes, type SecurityOptions } from './options.js';
+import { checkType, checkTypes, type OptionTypes, type SecurityOptions } from './options.js';
 import { now } from './sync.js';
+import { redact } from './urls.js';
 
 const RELOAD_INTERVAL_MS = 5_000;
 const PROBE_TIMEOUT_MS = 2_000;
 const PROBE_MAX_AGE_MS = 1_000;
 /** RFC 6750, section 2.1 */
 const TOKEN = /^[\w.~+/-]+=*$/;
+
+const TYPES: OptionTypes<SecurityOptions> = {
+  caFile: 'string',
+  certificateFile: 'string',
+  keyFile: 'string',
+  user: 'string',
+  password: 'string',
+  token: 'any',
+  tokenFile: 'string',
+  tls: 'boolean',
+};
 
 interface Pem {
   readonly ca: string | undefined;
@@ -31,8 +43,7 @@ export class Credentials {
   #reloadAt = now() + RELOAD_INTERVAL_MS;
 
   constructor(options: SecurityOptions, warn: (warning: BalsaError) => void) {
-    check(options);
-    this.#options = { ...options };
+    this.#options = checked(options);
     this.#warn = warn;
     this.#pem = this.#readPem();
     this.#context = this.#createContext(this.#pem);
@@ -66,7 +77,8 @@ export class Credentials {
 
   /** Returns the headers of one request. */
   async metadata(): Promise<Metadata> {
-    const { user, password, token = this.#fileToken } = this.#options;
+    const { user, password } = this.#options;
+    const token = this.#options.token ?? this.#fileToken;
     const metadata = new Metadata();
     if (user != null) metadata.set('authorization', `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`);
     if (token == null) return metadata;
@@ -74,7 +86,13 @@ export class Credentials {
     try {
       text = (typeof token === 'string' ? token : await token()).trim();
     } catch (cause) {
-      throw new BalsaError('CREDENTIALS_MISSING', `The token function failed with ${cause}`, { cause });
+      // The error may quote the URL of a token endpoint, and printing the cause would show it again.
+      const shown = redact(`${cause}`);
+      throw new BalsaError(
+        'CREDENTIALS_MISSING',
+        `The token function failed with ${shown}`,
+        shown === `${cause}` ? { cause } : {},
+      );
     }
     if (!TOKEN.test(text)) {
       throw new BalsaError('CREDENTIALS_INVALID', "The token is empty or malformed. Give a JWT without 'Bearer'.");
@@ -147,17 +165,19 @@ export class Credentials {
   }
 }
 
-function check(options: SecurityOptions): void {
-  checkTypes(options, {
-    caFile: 'string',
-    certificateFile: 'string',
-    keyFile: 'string',
-    user: 'string',
-    password: 'string',
-    token: 'any',
-    tokenFile: 'string',
-    tls: 'boolean',
-  });
+/** Returns a copy that also has the inherited options. */
+function checked(given: SecurityOptions): SecurityOptions {
+  // A Map or a Promise has no keys, and would pass for an object without credentials.
+  if (given instanceof Map || given instanceof Promise) throw new RangeError('security must be a plain object');
+  checkTypes(given, TYPES);
+  const options: SecurityOptions = Object.fromEntries(
+    Object.keys(TYPES).map((name) => [name, given[name as keyof SecurityOptions]]),
+  );
+  checkTypes(options, TYPES);
+  if (options.token != null && typeof options.token !== 'function') checkType('token', options.token, 'string');
+  for (const [name, value] of Object.entries(options)) {
+    if (value === '') throw new RangeError(`${name} is empty. Set it, or leave it out.`);
+  }
   const { certificateFile, keyFile, user, password, token, tokenFile } = options;
   if ((certificateFile == null) !== (keyFile == null)) throw new RangeError('Set both certificateFile and keyFile');
   if (options.tls === false && (options.caFile ?? certificateFile) != null) {
@@ -168,6 +188,10 @@ function check(options: SecurityOptions): void {
   if ([password, token, tokenFile].filter((option) => option != null).length > 1) {
     throw new RangeError('Set only one of password, token and tokenFile');
   }
+  if (options.tls === false && (user ?? token ?? tokenFile) == null) {
+    throw new RangeError('tls: false needs a user or a token. For plaintext without a login, leave out security.');
+  }
+  return options;
 }
 
 function read(file: string | undefined): string | undefined {

@@ -9,6 +9,7 @@ import { amend, BalsaError, closedError, hasReason } from './errors.js';
 import { DEFAULT_CLIENT_ID, type ClientOptions } from './options.js';
 import { Credentials } from './security.js';
 import { clockWithoutPauses, Condition, now } from './sync.js';
+import { checkAddresses } from './urls.js';
 
 /** The methods that carry records, and so use the data connection. */
 const DIRECTIONS: Readonly<Record<string, Direction>> = {
@@ -71,6 +72,7 @@ export class Transport {
   constructor(options: ClientOptions, requestTimeoutMs: number, warn: (warning: BalsaError) => void) {
     const servers = options.bootstrapServers;
     this.#bootstrap = (typeof servers === 'string' ? servers.split(',') : servers).map((server) => server.trim());
+    checkAddresses(this.#bootstrap);
     if (this.#bootstrap.length === 0 || !this.#bootstrap.every((server) => /^[^\s/]+:\d{1,5}$/.test(server))) {
       throw new RangeError(`bootstrapServers must list brokers as host:port, not "${servers}"`);
     }

@@ -1,5 +1,7 @@
 package dev.balsa.cli;
 
+import dev.balsa.common.net.Urls;
+
 /** Aborts a command with an error message, a suggested remedy and an exit code. */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -8,7 +10,7 @@ public final class CommandFailure extends RuntimeException {
     private final String advice;
 
     public CommandFailure(int exitCode, String message, String advice) {
-        super(message);
+        super(Urls.redact(message));
         this.exitCode = exitCode;
         this.advice = advice;
     }

@@ -3,9 +3,12 @@ package dev.balsa.cli;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.config.SecurityOptions;
+import dev.balsa.client.config.SecurityRules;
 import dev.balsa.client.net.ClientSecurity;
+import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +54,7 @@ public final class Connection {
     @Mixin
     private SecurityFlags security = new SecurityFlags();
 
-    /** Returns the client configuration for this cluster. */
+    /** Returns the client configuration for this cluster, whose security options are known and consistent. */
     public Map<String, String> options() throws IOException {
         for (String name : configs.keySet()) {
             if (SecurityOptions.SECRETS.contains(name)) {
@@ -70,9 +73,28 @@ public final class Connection {
             options.putAll(profile.clientOptions());
         }
         options.put("bootstrap.servers", servers);
+        SecurityRules.checkNoCredentials(servers);
+        dropOverridden(options);
         security.applyTo(options);
         options.putAll(configs);
+        // Here, so that no command can select or save the options before they are checked.
+        var _ = ClientSecurity.parse(options);
         return Units.expand(options);
+    }
+
+    /** A protocol or mechanism after {@code -X} replaces that of the profile, with the options that only it used. */
+    private void dropOverridden(Map<String, String> profile) {
+        String before = profile.get(SecurityOptions.SECURITY_PROTOCOL);
+        String after = configs.get(SecurityOptions.SECURITY_PROTOCOL);
+        if (before != null && after != null) {
+            SecurityOptions.KEYS.stream()
+                    .map(ConfigKey::name)
+                    .filter(name -> SecurityRules.isUnused(name, after) && !SecurityRules.isUnused(name, before))
+                    .forEach(profile::remove);
+        }
+        if (!Collections.disjoint(configs.keySet(), SecurityFlags.MECHANISM_OPTIONS)) {
+            profile.keySet().removeAll(SecurityFlags.MECHANISM_OPTIONS);
+        }
     }
 
     /**

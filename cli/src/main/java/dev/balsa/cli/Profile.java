@@ -1,6 +1,7 @@
 package dev.balsa.cli;
 
 import dev.balsa.client.config.SecurityOptions;
+import dev.balsa.client.config.SecurityRules;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -36,7 +37,7 @@ public final class Profile {
         Properties values = new Properties();
         if (Files.exists(file)) {
             try (Reader in = Files.newBufferedReader(file)) {
-                values.load(in);
+                values.putAll(SecurityRules.load(in, file));
             }
         }
         return new Profile(file, values);

@@ -60,6 +60,13 @@ public final class Profiles {
     }
 
     Profile current() throws IOException {
+        // An empty profile in its place would connect without TLS.
+        if (!fromEnvironment.isEmpty() && !fromEnvironment.matches(NAME) && !Files.exists(localFile())) {
+            throw new CommandFailure(
+                    ExitCode.NOT_FOUND,
+                    "there is no file " + fromEnvironment + ", which $BALSA_PROFILE names",
+                    "correcting or unsetting the variable");
+        }
         return fromEnvironment.matches(NAME) ? find(fromEnvironment) : named(currentName());
     }
 

@@ -1,15 +1,20 @@
 package dev.balsa.cli;
 
 import dev.balsa.client.config.SecurityOptions;
+import dev.balsa.common.config.ConfigKey;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options for TLS and credentials. None takes a secret, since other users can see a process's arguments. */
 final class SecurityFlags {
+    static final Set<String> MECHANISM_OPTIONS = Set.of(SecurityOptions.MECHANISM, SecurityOptions.MECHANISMS);
+
     private static final String PASSWORD_VARIABLE = "BALSA_PASSWORD";
 
     @Option(names = "--ca", paramLabel = "FILE", description = "Use TLS, and trust the CAs in this PEM file.")
@@ -48,22 +53,25 @@ final class SecurityFlags {
             throw new CommandFailure(ExitCode.USAGE, "--user and --token-file conflict", "only one of them");
         }
         if (ca != null) {
-            options.keySet().removeIf(name -> name.startsWith("ssl.truststore."));
+            remove(options, "ssl[.]truststore[.].*");
             options.put(SecurityOptions.CA_LOCATION, ca.toString());
             options.merge(
                     SecurityOptions.SECURITY_PROTOCOL,
                     "SSL",
-                    (old, ssl) -> old.toUpperCase(Locale.ROOT).startsWith("SASL") ? "SASL_SSL" : ssl);
+                    (old, ssl) -> old.strip().toUpperCase(Locale.ROOT).startsWith("SASL") ? "SASL_SSL" : ssl);
         }
         if (certificate == null && user == null && tokenFile == null) {
             return;
         }
-        options.keySet()
-                .removeIf(name -> name.startsWith("sasl.")
-                        || name.startsWith("ssl.keystore.")
-                        || name.startsWith("ssl.key.")
-                        || name.equals(SecurityOptions.CERTIFICATE_LOCATION));
-        if (certificate != null || !"SASL_PLAINTEXT".equalsIgnoreCase(options.get(SecurityOptions.SECURITY_PROTOCOL))) {
+        boolean isUnencrypted = certificate == null
+                && "SASL_PLAINTEXT"
+                        .equalsIgnoreCase(options.getOrDefault(SecurityOptions.SECURITY_PROTOCOL, "")
+                                .strip());
+        // SCRAM keeps a password secret, and without TLS it is the only protection that the profile has.
+        Optional<String> scram = user != null || isUnencrypted ? scram(options) : Optional.empty();
+        remove(options, "sasl[.].*|ssl[.](keystore|key|certificate)[.].*");
+        scram.ifPresent(mechanism -> options.put(SecurityOptions.MECHANISM, mechanism));
+        if (!isUnencrypted) {
             options.put(SecurityOptions.SECURITY_PROTOCOL, user == null && tokenFile == null ? "SSL" : "SASL_SSL");
         }
         if (certificate != null) {
@@ -81,6 +89,25 @@ final class SecurityFlags {
             options.put(SecurityOptions.USERNAME, user);
             options.put(SecurityOptions.PASSWORD, password(user));
         }
+    }
+
+    /** Leaves unknown options, which are rejected later. */
+    private static void remove(Map<String, String> options, String names) {
+        SecurityOptions.KEYS.stream()
+                .map(ConfigKey::name)
+                .filter(name -> name.matches(names))
+                .forEach(options::remove);
+    }
+
+    /** Returns a mechanism that is not known to send the secret itself, so also a misspelled one. */
+    private static Optional<String> scram(Map<String, String> options) {
+        return MECHANISM_OPTIONS.stream()
+                .map(name -> options.getOrDefault(name, "").strip())
+                .filter(mechanism -> !mechanism.matches("(?i)|PLAIN|OAUTHBEARER"))
+                .findFirst()
+                .or(() -> Optional.of("SCRAM-SHA-256")
+                        .filter(_ -> options.getOrDefault(SecurityOptions.JAAS_CONFIG, "")
+                                .contains("ScramLoginModule")));
     }
 
     @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again without a terminal.

@@ -1,6 +1,8 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.net.Urls;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Reports an invalid configuration, listing all of its problems. */
 public final class ConfigException extends Exception {
@@ -9,8 +11,8 @@ public final class ConfigException extends Exception {
     private final transient List<String> problems;
 
     public ConfigException(List<String> problems) {
-        super(String.join("; ", problems));
-        this.problems = List.copyOf(problems);
+        super(problems.stream().map(Urls::redact).collect(Collectors.joining("; ")));
+        this.problems = problems.stream().map(Urls::redact).toList();
     }
 
     public ConfigException(String problem) {

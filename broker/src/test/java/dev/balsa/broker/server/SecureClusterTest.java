@@ -144,12 +144,12 @@ class SecureClusterTest {
 
     @Test
     void everyKindOfCredentialProducesAndConsumes() throws Exception {
-        String jaas = "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"admin\" password=\""
+        String jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\""
                 + PASSWORD.replace("\"", "\\\"") + "\";";
         List<Map<String, String>> logins = List.of(
                 certificate(alice),
                 password("admin", PASSWORD),
-                tls("security.protocol", "SASL_SSL", "sasl.mechanism", "SCRAM-SHA-512", "sasl.jaas.config", jaas),
+                tls("security.protocol", "SASL_SSL", "sasl.mechanism", "PLAIN", "sasl.jaas.config", jaas),
                 token(LATER));
         String topic = createTopic();
         for (Map<String, String> login : logins) {

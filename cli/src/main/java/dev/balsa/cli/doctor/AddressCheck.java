@@ -172,8 +172,8 @@ final class AddressCheck {
         if (client.reliesOnScram()) {
             throw new StepFailure(
                     Step.LOGIN,
-                    "gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password unencrypted",
-                    "use a SASL_SSL listener, or accept that with -X sasl.mechanism=PLAIN");
+                    "gRPC has no SCRAM exchange, so the client would send the password itself",
+                    "use a Kafka listener, or accept that with -X sasl.mechanism=PLAIN, preferably on a SASL_SSL listener");
         }
         ManagedChannel channel = GrpcChannels.builder(target.address(), client.security())
                 .maxInboundMessageSize(MAX_METADATA_BYTES)

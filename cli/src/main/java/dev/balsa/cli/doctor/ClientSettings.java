@@ -1,12 +1,11 @@
 package dev.balsa.cli.doctor;
 
-import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.common.net.ChannelSecurity;
-import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 
 /**
  * The options of the client whose view is checked.
@@ -17,30 +16,29 @@ import javax.net.ssl.SSLContext;
  * @param timeoutMs of each wait for the network
  */
 record ClientSettings(
-        ChannelSecurity security, SSLContext tls, String saslMechanism, boolean isSingleAddress, int timeoutMs) {
+        ChannelSecurity security,
+        SSLContext tls,
+        Supplier<SSLParameters> tlsParameters,
+        String saslMechanism,
+        boolean isSingleAddress,
+        int timeoutMs) {
 
     static final String SINGLE_ADDRESS = "single.address";
 
     static ClientSettings of(Map<String, String> options, int timeoutMs) {
-        // The plural is librdkafka's name of the option.
-        String mechanism = options.getOrDefault(SecurityOptions.MECHANISM, options.getOrDefault("sasl.mechanisms", ""))
-                .toUpperCase(Locale.ROOT);
-        Map<String, String> credentials = new HashMap<>(options);
-        if (mechanism.startsWith("SCRAM")) {
-            // Whether SCRAM is possible depends on the protocol of the listener, which is not known yet.
-            credentials.remove(SecurityOptions.MECHANISM);
-        }
+        ClientSecurity client = ClientSecurity.parse(options);
+        // Whether SCRAM is possible depends on the protocol of the listener, which is not known yet.
         return new ClientSettings(
-                ClientSecurity.of(credentials),
-                ClientSecurity.jdkContext(options),
-                mechanism,
+                client.load(),
+                client.jdkContext(),
+                client::jdkParameters,
+                client.mechanism(),
                 Boolean.parseBoolean(options.get(SINGLE_ADDRESS)),
                 timeoutMs);
     }
 
-    /** Whether only SCRAM keeps the password off the network. */
     boolean reliesOnScram() {
-        return saslMechanism.startsWith("SCRAM") && security.authorization() != null && !security.isEncrypted();
+        return saslMechanism.startsWith("SCRAM");
     }
 
     /** Unless it is told to, the check sends no readable password to a Kafka listener. */

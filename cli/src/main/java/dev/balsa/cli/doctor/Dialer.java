@@ -168,7 +168,7 @@ final class Dialer {
         try {
             var secure = (SSLSocket)
                     client.tls().getSocketFactory().createSocket(socket, endpoint.host(), endpoint.port(), true);
-            SSLParameters parameters = secure.getSSLParameters();
+            SSLParameters parameters = client.tlsParameters().get();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             if (protocol == ListenerProtocol.GRPC) {
                 parameters.setApplicationProtocols(new String[] {"h2"});

@@ -4,6 +4,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Units;
+import dev.balsa.client.config.SecurityRules;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.mirror.Findings;
 import dev.balsa.mirror.GrpcTransport;
@@ -14,13 +15,13 @@ import dev.balsa.mirror.Selection;
 import dev.balsa.mirror.Tally;
 import dev.balsa.mirror.ThreadScheduler;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -127,11 +128,9 @@ abstract class SourceCommand extends CopyCommand {
     private Map<String, String> sourceOptions() throws IOException {
         Map<String, String> options = new HashMap<>();
         if (sourceConfig != null) {
-            var properties = new Properties();
-            try (var in = Files.newInputStream(sourceConfig)) {
-                properties.load(in);
+            try (var in = Files.newBufferedReader(sourceConfig, StandardCharsets.ISO_8859_1)) {
+                options.putAll(SecurityRules.load(in, sourceConfig));
             }
-            properties.forEach((name, value) -> options.put(name.toString(), value.toString()));
         }
         if (source != null) {
             options.put("bootstrap.servers", source);

@@ -4,9 +4,14 @@ import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.AdminOptions;
+import dev.balsa.client.config.ClientKeys;
+import dev.balsa.client.config.SecurityRules;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,11 +46,18 @@ final class PerfEndToEndCommand implements Callable<Integer> {
         Meter meter = new Meter(
                 output.isQuiet() ? line -> {} : terminal::progress, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
         EndToEndLoad endToEnd = new EndToEndLoad(workload, meter);
-        BalsaSource source = new BalsaSource(
-                Map.of("bootstrap.servers", options.getOrDefault("bootstrap.servers", "")), partitions, true);
+        BalsaSource source = new BalsaSource(connectionOptions(options), partitions, true);
         endToEnd.run(new BalsaSink(load.producer(options), topic.name(), endToEnd.acknowledgements()), source);
         PerfOutput.requireNoFailures(meter);
         output.write(terminal, load.describe(workload, topic.name()), meter.result());
         return ExitCode.OK;
+    }
+
+    /** The other options are the producer's. */
+    private static Map<String, String> connectionOptions(Map<String, String> options) {
+        Map<String, String> kept = new HashMap<>(options);
+        Set<String> addressing = Set.of(AdminOptions.BOOTSTRAP_SERVERS, ClientKeys.SINGLE_ADDRESS.name());
+        kept.keySet().removeIf(name -> !addressing.contains(name) && !SecurityRules.isSecurityOption(name));
+        return kept;
     }
 }

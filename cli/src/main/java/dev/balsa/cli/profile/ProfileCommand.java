@@ -7,6 +7,7 @@ import dev.balsa.cli.Profiles;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.config.SecurityOptions;
+import dev.balsa.common.net.Urls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,7 +92,8 @@ public final class ProfileCommand {
             List<Object> rows = new ArrayList<>();
             for (String name : profiles.names()) {
                 boolean isCurrent = name.equals(profiles.currentName());
-                String bootstrap = profiles.named(name).bootstrap();
+                String servers = profiles.named(name).bootstrap();
+                String bootstrap = servers == null ? null : Urls.redactAddress(servers);
                 table.row(name, isCurrent ? "yes" : "no", Objects.requireNonNullElse(bootstrap, "-"));
                 rows.add(Json.of("name", name, "current", isCurrent, "bootstrap", bootstrap));
             }
@@ -109,9 +111,10 @@ public final class ProfileCommand {
             Map<String, String> options = profiles.named(name).clientOptions();
             // A profile made from a Kafka client's file may have secrets that Balsa ignores.
             options.replaceAll((key, value) -> SecurityOptions.SECRETS.contains(key)
-                            || key.matches(".*(password|secret|passphrase|token|key[.]pem|user[.]info)")
+                            || key.matches("(?i).*(pass\\w*|secret|token|jaas.config|key[.]pem|user[.]info)")
                     ? "(hidden)"
-                    : value);
+                    : Urls.redact(value));
+            options.computeIfPresent("bootstrap.servers", (_, servers) -> Urls.redactAddress(servers));
             terminal.result(
                     options, options.entrySet().stream().map(Object::toString).toList());
         }

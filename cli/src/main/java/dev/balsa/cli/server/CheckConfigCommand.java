@@ -10,6 +10,7 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.net.Urls;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -42,7 +43,11 @@ final class CheckConfigCommand implements Callable<Integer> {
                 .toList()) {
             ConfigSource source = config.source(key);
             rows.add(new Row(
-                    key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc()));
+                    key.name(),
+                    Urls.redact(config.text(key)),
+                    source.name().toLowerCase(Locale.ROOT),
+                    key.range(),
+                    key.doc()));
         }
         rows.forEach(row -> table.row(row.name(), row.value(), row.source(), row.allowed(), row.description()));
         terminal.result(rows, table.lines());

@@ -1,5 +1,7 @@
 package dev.balsa.cli.doctor;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import dev.balsa.broker.security.CertificateAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -82,6 +84,7 @@ class DoctorTest {
 
     private Map<String, String> options(int id) throws IOException {
         Map<String, String> options = new TreeMap<>(Map.of(
+                "sasl.oauthbearer.token.endpoint.url", "https://a:s3cret@issuer.invalid/token?key=s3cret",
                 "http.listener", site.address(id, HTTP),
                 "bootstrap.admin.password.file", directory.resolve("right").toString()));
         BiConsumer<String, String> append = (option, value) -> options.merge(option, value, (a, b) -> a + "," + b);
@@ -148,7 +151,7 @@ class DoctorTest {
             sasl     | TLS | 10 | LOGIN: .*\\n.*--user
             sasl     | TLS --user admin --password-file ~/wrong | 10 | LOGIN: .*password
             sasl     | TLS --user admin --password-file ~/right | 0  | ok +broker 2
-            sasl     | TLS --user admin --password-file ~/right -X sasl.mechanism=SCRAM-SHA-512 | 0 | ok +broker 2
+            sasl     | TLS --user admin --password-file ~/right -X sasl.mechanizm=SCRAM-SHA-512 | 2 | did you mean sasl.mechanism
             mutual   | TLS | 10 | bootstrap .*\\n.*--cert
             mutual   | TLS --cert ~/ca/alice.pem | 0 | ok +broker 2
             port     | -o json | 10 | "advertised_by":2,"ok":false,"step":"TCP"
@@ -174,6 +177,29 @@ class DoctorTest {
                 + " -X sasl.mechanism=SCRAM-SHA-512";
         site.balsa(address(1, "k", "scram"), command).expect(0, "ok +broker 2");
         site.balsa(address(1, "g", "scram"), command).expect(10, "gRPC has no SCRAM");
+    }
+
+    @Test
+    void scramWithTlsLogsInOnlyToAKafkaListener() {
+        String command =
+                "doctor --ca ~/ca/ca.pem --user admin --password-file ~/right -X sasl.mechanisms=SCRAM-SHA-512";
+        site.balsa(address(1, "k", "sasl"), command).expect(0, "ok +broker 2");
+        site.balsa(address(1, "g", "sasl"), command).expect(10, "gRPC has no SCRAM");
+    }
+
+    @Test
+    void bothClientsOfTheEndToEndLoadLogIn() {
+        site.balsa(
+                        address(1, "g", "sasl"),
+                        "perf e2e secure -n 10 --replication-factor 1 --ca ~/ca/ca.pem --user admin --password-file ~/right")
+                .expect(0);
+    }
+
+    @Test
+    void optionsAreDescribedWithoutTheCredentialsInTheirUrls() {
+        Deployment.Run run = site.balsa(address(1, "g", "open"), "config describe --broker 1 --all -o json");
+        run.expect(0, "@issuer.invalid/token");
+        assertFalse(run.output().contains("s3cret"));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.balsa.cli.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.security.CertificateAuthority;
@@ -16,8 +17,29 @@ import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CheckConfigTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "jwt.jwks.url",
+                "listener.name.a.jwt.jwks.url",
+                "object.store.s3.endpoint",
+                "listener",
+                "num.partitions"
+            })
+    void noOutputShowsTheCredentialsInAUrl(String option) {
+        var output = new StringWriter();
+        var writer = new PrintWriter(output, true);
+        Balsa.commandLine()
+                .setOut(writer)
+                .setErr(writer)
+                .execute("server", "check-config", "--override", option + "=https://a:s3cret@host/keys?key=s3cret");
+        assertTrue(output.toString().contains(option), output::toString);
+        assertFalse(output.toString().contains("s3cret"), output::toString);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "ssl.key.location, broker.key, 0, ''",

@@ -1,6 +1,7 @@
 package dev.balsa.mirror;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.net.Urls;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -65,10 +66,11 @@ record KafkaCalls(Scheduler scheduler) {
             if (cause instanceof AuthenticationException) {
                 return new MirrorException(
                         MirrorException.Kind.AUTHENTICATION,
-                        "cannot log in to the source: " + cause.getMessage()
-                                + (cause.getCause() == null
-                                        ? ""
-                                        : " (" + cause.getCause().getMessage() + ")") + "; check --source-config");
+                        Urls.redact("cannot log in to the source: " + cause.getMessage()
+                                        + (cause.getCause() == null
+                                                ? ""
+                                                : " (" + cause.getCause().getMessage() + ")"))
+                                + "; check --source-config");
             } else if (cause instanceof AuthorizationException) {
                 return new MirrorException(
                         MirrorException.Kind.REJECTED,
@@ -79,7 +81,7 @@ record KafkaCalls(Scheduler scheduler) {
                         "the source does not respond, or lacks a leader; check its brokers, that --source is a Kafka listener, and security.protocol in --source-config");
             }
         }
-        return MirrorException.unavailable("the source failed: " + String.join(": ", messages));
+        return MirrorException.unavailable("the source failed: " + Urls.redact(String.join(": ", messages)));
     }
 
     static org.apache.kafka.common.TopicPartition toKafka(TopicPartition partition) {

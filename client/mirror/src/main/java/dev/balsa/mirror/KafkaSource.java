@@ -48,8 +48,12 @@ public final class KafkaSource implements Source, AutoCloseable {
     private @Nullable Admin admin;
     private boolean hasSeenAuthorizer;
 
-    /** @param options those of Kafka's clients. The mirror overrides the ones that its correctness depends on. */
+    /**
+     * @param options those of Kafka's clients. The mirror overrides the ones that its correctness depends on.
+     * @throws MirrorException if a security option is unknown or would have no effect
+     */
     public KafkaSource(ThreadScheduler scheduler, Map<String, String> options) {
+        SourceOptions.check(options);
         this.scheduler = scheduler;
         this.calls = new KafkaCalls(scheduler);
         this.options.putAll(options);

@@ -7,6 +7,7 @@ import static dev.balsa.client.config.ClientKeys.requiredList;
 
 import dev.balsa.client.config.ClientKeys;
 import dev.balsa.client.config.OptionTable;
+import dev.balsa.client.config.SecurityRules;
 import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +38,9 @@ public final class AdminOptions {
     /** Selects the admin options from a producer or consumer configuration, to avoid warnings about unknown keys. */
     public static <V> Map<String, V> selectFrom(Map<String, V> options) {
         Map<String, V> shared = new HashMap<>(options);
-        shared.keySet().retainAll(TABLE.options().stream().map(ConfigKey::name).toList());
+        List<String> known = TABLE.options().stream().map(ConfigKey::name).toList();
+        // An unknown security option stays, so that it is rejected.
+        shared.keySet().removeIf(name -> !known.contains(name) && !SecurityRules.isSecurityOption(name));
         return shared;
     }
 }

@@ -74,11 +74,12 @@ public final class ClientKeys {
 
     /** A required list of broker addresses. A prefix such as {@code PLAINTEXT://} is removed. */
     public static ConfigKey<List<String>> requiredList(String name, String doc) {
-        ConfigType<List<String>> type = new ConfigType<>(
-                "a comma-separated list",
-                value -> items(value).stream()
-                        .map(ClientKeys::withoutListenerName)
-                        .toList());
+        ConfigType<List<String>> type = new ConfigType<>("a comma-separated list", value -> {
+            List<String> addresses = items(value);
+            // As a whole, since a password may have a comma.
+            SecurityRules.checkNoCredentials(String.join(",", addresses));
+            return addresses.stream().map(ClientKeys::withoutListenerName).toList();
+        });
         return new ConfigKey<>(name, type, null, true, doc);
     }
 
@@ -87,7 +88,7 @@ public final class ClientKeys {
         if (!prefix.find()) {
             return address;
         }
-        if (prefix.group().matches("(?i).*(ssl|sasl|tls|https).*")) {
+        if (SecurityRules.suggestsTls(prefix.group()) || prefix.group().matches("(?i).*sasl.*")) {
             throw new IllegalArgumentException("remove " + prefix.group() + ", and set security.protocol instead");
         }
         return address.substring(prefix.end());

@@ -35,8 +35,7 @@ public final class OptionTable {
         return new OptionTable(
                 Stream.concat(options.values().stream(), SecurityOptions.KEYS.stream())
                         .toList(),
-                Stream.concat(unsupported.stream(), SecurityOptions.UNSUPPORTED.stream())
-                        .toList());
+                unsupported);
     }
 
     public List<ConfigKey<?>> options() {
@@ -45,7 +44,7 @@ public final class OptionTable {
 
     /**
      * Validates a configuration and applies defaults. Unknown keys only produce warnings, so that files written for
-     * other clients work; see {@link UnsupportedOption} for the exceptions.
+     * other clients work; see {@link UnsupportedOption} and {@link SecurityRules} for the exceptions.
      *
      * @throws ConfigException naming the option, its value and the valid values
      */
@@ -63,6 +62,9 @@ public final class OptionTable {
                 throw new ConfigException("option " + name + " is null; leave it out to get its default");
             }
         });
+        if (options.containsKey(SecurityOptions.SECURITY_PROTOCOL)) {
+            SecurityRules.check(originals, SecurityOptions.NAMES);
+        }
         List<String> set = List.copyOf(values.keySet());
         for (ConfigKey<?> option : options.values()) {
             applyDefault(option, values);
@@ -122,6 +124,10 @@ public final class OptionTable {
                 warnings.put(name, "option " + name + " has no effect: " + option.explanation());
                 return;
             }
+        }
+        if (options.containsKey(SecurityOptions.SECURITY_PROTOCOL) && SecurityRules.isSecurityOption(name)) {
+            // SecurityRules.check rejects it unless it is harmless.
+            return;
         }
         warnings.put(
                 name,

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -46,6 +47,19 @@ public final class OptionValues {
     /** Returns whether the option was set explicitly. */
     public boolean isSet(String name) {
         return set.contains(name);
+    }
+
+    /** Returns whether a text option is not empty. */
+    public boolean has(String name) {
+        return !text(name).isEmpty();
+    }
+
+    /** @throws ConfigException if several of these text options are not empty */
+    public void requireAtMostOne(String... names) {
+        List<String> given = Stream.of(names).filter(this::has).toList();
+        if (given.size() > 1) {
+            throw new ConfigException("options " + String.join(" and ", given) + " conflict; set only one");
+        }
     }
 
     /** Returns warnings about ignored keys, with suggestions for likely typos. */

@@ -1,8 +1,6 @@
 package dev.balsa.client.config;
 
 import static dev.balsa.client.config.ClientKeys.label;
-import static dev.balsa.client.config.UnsupportedOption.ignored;
-import static dev.balsa.client.config.UnsupportedOption.rejected;
 
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
@@ -12,7 +10,7 @@ import java.util.Set;
 
 /**
  * The TLS and credential options of all clients. The names are those of Kafka's Java client, plus librdkafka's for PEM
- * files and passwords. An empty value means that the option is not set.
+ * files and passwords. An empty value means that a text option is not set. {@link SecurityRules} rejects all others.
  */
 public final class SecurityOptions {
     public static final String SECURITY_PROTOCOL = "security.protocol";
@@ -33,6 +31,7 @@ public final class SecurityOptions {
     public static final String ENABLED_PROTOCOLS = "ssl.enabled.protocols";
     public static final String CIPHER_SUITES = "ssl.cipher.suites";
     public static final String MECHANISM = "sasl.mechanism";
+    public static final String MECHANISMS = "sasl.mechanisms";
     public static final String JAAS_CONFIG = "sasl.jaas.config";
     public static final String USERNAME = "sasl.username";
     public static final String PASSWORD = "sasl.password";
@@ -44,6 +43,8 @@ public final class SecurityOptions {
     public static final Set<String> SECRETS =
             Set.of(KEY_PASSWORD, TRUSTSTORE_PASSWORD, KEYSTORE_PASSWORD, KEYSTORE_KEY, JAAS_CONFIG, PASSWORD);
 
+    private static final List<String> MECHANISM_NAMES =
+            List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER");
     private static final List<String> STORE_TYPES = List.of("JKS", "PKCS12", "PEM");
 
     public static final List<ConfigKey<?>> KEYS = List.of(
@@ -76,22 +77,20 @@ public final class SecurityOptions {
             label(CIPHER_SUITES, "comma-separated cipher suites to offer; by default those that HTTP/2 allows"),
             choice(
                     MECHANISM,
-                    List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"),
-                    "OAUTHBEARER sends a token; all others send the user name and password, so SCRAM needs TLS"),
-            label(JAAS_CONFIG, "Kafka's login module line, of which only username and password are used"),
+                    MECHANISM_NAMES,
+                    "PLAIN sends the user name and password, and OAUTHBEARER a token; gRPC has no SCRAM exchange, so"
+                            + " only balsa doctor accepts SCRAM, for a Kafka listener"),
+            choice(MECHANISMS, MECHANISM_NAMES, "librdkafka's name for sasl.mechanism"),
+            label(
+                    JAAS_CONFIG,
+                    "Kafka's login module line: PlainLoginModule with username and password, or OAuthBearerLoginModule without options"),
             label(USERNAME, "user to log in as, with security.protocol=SASL_SSL or SASL_PLAINTEXT"),
             label(PASSWORD, "password of sasl.username"),
             label(PASSWORD_FILE, "file with the password; changes are picked up within a second"),
             label(TOKEN_FILE, "file with a JSON Web Token; changes are picked up within a second"),
             label(TOKEN_ENDPOINT_URL, "Kafka's name for the token file, as a file: URL"));
 
-    public static final List<UnsupportedOption> UNSUPPORTED = List.of(
-            rejected("ssl.engine.factory.class", Set.of(""), "custom TLS engines are not supported"),
-            ignored("ssl.", "the TLS library chooses it"),
-            ignored(
-                    "sasl.",
-                    "credentials come only from sasl.jaas.config, sasl.username and the password and token options"),
-            ignored("security.providers", "register providers with the JVM"));
+    static final List<String> NAMES = KEYS.stream().map(ConfigKey::name).toList();
 
     private SecurityOptions() {}
 

@@ -2,6 +2,7 @@ package dev.balsa.client.net;
 
 import static dev.balsa.client.config.SecurityOptions.JAAS_CONFIG;
 import static dev.balsa.client.config.SecurityOptions.MECHANISM;
+import static dev.balsa.client.config.SecurityOptions.MECHANISMS;
 import static dev.balsa.client.config.SecurityOptions.PASSWORD;
 import static dev.balsa.client.config.SecurityOptions.PASSWORD_FILE;
 import static dev.balsa.client.config.SecurityOptions.TOKEN_ENDPOINT_URL;
@@ -9,6 +10,7 @@ import static dev.balsa.client.config.SecurityOptions.TOKEN_FILE;
 import static dev.balsa.client.config.SecurityOptions.USERNAME;
 
 import dev.balsa.client.config.ConfigException;
+import dev.balsa.client.config.JaasConfig;
 import dev.balsa.client.config.OptionValues;
 import java.io.IOException;
 import java.net.URI;
@@ -16,56 +18,91 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Derives the {@code authorization} header from the {@code sasl.*} options. No error quotes a secret. */
 final class ClientCredentials {
-    private static final Pattern JAAS_OPTION =
-            Pattern.compile("(\\w+)\\s*=\\s*(?:([\"'])((?:\\\\.|(?!\\2).)*+)\\2|([^\\s;]+))");
     /** RFC 6750, section 2.1. */
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/-]+=*");
 
-    private ClientCredentials() {}
+    private final OptionValues options;
+    private final JaasConfig jaas;
+    private final String mechanism;
+    private final boolean isToken;
+    private final String user;
+    private final String password;
 
-    static Supplier<String> of(OptionValues options) throws IOException {
-        boolean isToken = options.isSet(MECHANISM)
-                ? options.text(MECHANISM).equals("OAUTHBEARER")
-                : !options.text(TOKEN_FILE).isEmpty();
-        return isToken ? token(tokenFile(options)) : password(options);
+    /** @throws ConfigException unless the options name exactly one credential, which fits the mechanism */
+    ClientCredentials(OptionValues options) {
+        this.options = options;
+        jaas = new JaasConfig(options.text(JAAS_CONFIG));
+        mechanism = configuredMechanism();
+        options.requireAtMostOne(JAAS_CONFIG, USERNAME);
+        options.requireAtMostOne(PASSWORD, PASSWORD_FILE, TOKEN_FILE, TOKEN_ENDPOINT_URL);
+        options.requireAtMostOne(USERNAME, TOKEN_FILE, TOKEN_ENDPOINT_URL);
+        user = options.has(USERNAME) ? options.text(USERNAME) : jaas.option("username");
+        password = options.has(PASSWORD) ? options.text(PASSWORD) : jaas.option("password");
+        boolean hasToken = options.has(TOKEN_FILE) || options.has(TOKEN_ENDPOINT_URL);
+        isToken = mechanism.isEmpty() ? hasToken : mechanism.equals("OAUTHBEARER");
+        if (isToken) {
+            var _ = tokenFile(options);
+        } else if (hasToken) {
+            throw new ConfigException("a token conflicts with the mechanism " + mechanism
+                    + "; remove the token, or set sasl.mechanism=OAUTHBEARER without a user name and password");
+        } else {
+            checkPassword();
+        }
     }
 
-    private static Supplier<String> password(OptionValues options) throws IOException {
-        Map<String, String> jaas = parseJaas(options.text(JAAS_CONFIG));
-        String user = options.text(USERNAME).isEmpty() ? jaas.getOrDefault("username", "") : options.text(USERNAME);
+    private String configuredMechanism() {
+        List<String> named = Stream.of(MECHANISM, MECHANISMS)
+                .filter(options::isSet)
+                .map(options::text)
+                .distinct()
+                .toList();
+        if (named.size() > 1) {
+            throw new ConfigException("options " + MECHANISM + " and " + MECHANISMS + " conflict; set only one");
+        }
+        String chosen = named.isEmpty() ? jaas.mechanism() : named.getFirst();
+        if (!jaas.allows(chosen)) {
+            throw new ConfigException("the login module in " + JAAS_CONFIG + " conflicts with the mechanism " + chosen
+                    + "; use PlainLoginModule with PLAIN, or OAuthBearerLoginModule with OAUTHBEARER");
+        }
+        return chosen;
+    }
+
+    private void checkPassword() {
         if (user.isEmpty() || user.contains(":")) {
             throw new ConfigException("a SASL security.protocol needs a user name without a colon in " + USERNAME
                     + " or " + JAAS_CONFIG + ", or a token in " + TOKEN_FILE);
         }
-        if (!options.text(PASSWORD_FILE).isEmpty()) {
-            Path file = Path.of(options.text(PASSWORD_FILE));
-            return new FollowedFiles<>(List.of(file), () -> basic(user, readLine(file)));
+        if (!jaas.option("password").isEmpty()) {
+            options.requireAtMostOne(JAAS_CONFIG, PASSWORD, PASSWORD_FILE);
         }
-        String password = options.text(PASSWORD).isEmpty() ? jaas.getOrDefault("password", "") : options.text(PASSWORD);
-        if (password.isEmpty()) {
+        if (password.isEmpty() && !options.has(PASSWORD_FILE)) {
             throw new ConfigException(
                     "user " + user + " needs a password in " + PASSWORD + ", " + PASSWORD_FILE + " or " + JAAS_CONFIG);
         }
-        String header = basic(user, password);
-        return () -> header;
     }
 
-    private static Map<String, String> parseJaas(String line) {
-        Map<String, String> options = new HashMap<>();
-        for (Matcher option = JAAS_OPTION.matcher(line); option.find(); ) {
-            String quoted = option.group(3);
-            options.put(option.group(1), quoted == null ? option.group(4) : quoted.replaceAll("\\\\(.)", "$1"));
+    /** Empty if neither an option nor a login module names one. */
+    String mechanism() {
+        return mechanism;
+    }
+
+    Supplier<String> header() throws IOException {
+        if (isToken) {
+            return token(tokenFile(options));
         }
-        return options;
+        if (options.has(PASSWORD_FILE)) {
+            Path file = Path.of(options.text(PASSWORD_FILE));
+            return new FollowedFiles<>(List.of(file), () -> basic(user, readLine(file)));
+        }
+        String header = basic(user, password);
+        return () -> header;
     }
 
     private static String basic(String user, String password) {
@@ -73,7 +110,7 @@ final class ClientCredentials {
     }
 
     private static Path tokenFile(OptionValues options) {
-        if (!options.text(TOKEN_FILE).isEmpty()) {
+        if (options.has(TOKEN_FILE)) {
             return Path.of(options.text(TOKEN_FILE));
         }
         String url = options.text(TOKEN_ENDPOINT_URL);
@@ -83,8 +120,8 @@ final class ClientCredentials {
         }
         try {
             return Path.of(URI.create(url));
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException("option " + TOKEN_ENDPOINT_URL + ": " + e.getMessage());
+        } catch (IllegalArgumentException _) {
+            throw new ConfigException("option " + TOKEN_ENDPOINT_URL + " is malformed; use file:/PATH");
         }
     }
 

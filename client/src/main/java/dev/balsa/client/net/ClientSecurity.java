@@ -7,69 +7,88 @@ import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.common.net.ChannelSecurity;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
 
-/** Applies the {@link SecurityOptions}. */
+/** Applies the {@link SecurityOptions}. Immutable. */
 public final class ClientSecurity {
-    private static final Logger LOG = LoggerFactory.getLogger(ClientSecurity.class);
-    private static final OptionTable TABLE = new OptionTable(SecurityOptions.KEYS, SecurityOptions.UNSUPPORTED);
+    private static final OptionTable TABLE = new OptionTable(SecurityOptions.KEYS);
 
-    private ClientSecurity() {}
+    private final String protocol;
+    private final ClientTls tls;
+    private final @Nullable ClientCredentials credentials;
+
+    private ClientSecurity(OptionValues values) {
+        protocol = values.text(SecurityOptions.SECURITY_PROTOCOL);
+        tls = new ClientTls(values);
+        credentials = protocol.startsWith("SASL") ? new ClientCredentials(values) : null;
+    }
 
     /**
-     * Reads the security options of a client configuration, and ignores the others.
+     * Validates the security options of a client configuration, without reading their files, and ignores the others.
      *
-     * @throws ConfigException if the options conflict, or a file is unusable
+     * @throws ConfigException if one is unknown, unsupported or unused, or if they conflict
+     */
+    public static ClientSecurity parse(Map<?, ?> options) {
+        return new ClientSecurity(TABLE.read(options));
+    }
+
+    /**
+     * Returns the security of a gRPC client.
+     *
+     * @throws ConfigException as {@link #parse} does, if the options ask for SCRAM, or if a file is unusable
      */
     public static ChannelSecurity of(Map<?, ?> options) {
-        OptionValues values = TABLE.read(options);
-        String protocol = values.text(SecurityOptions.SECURITY_PROTOCOL);
+        ClientSecurity security = parse(options);
+        // An application that was ported from Kafka relies on SCRAM to keep its password to itself.
+        if (security.mechanism().startsWith("SCRAM")) {
+            throw new ConfigException("gRPC has no SCRAM exchange, so the client would send the password itself"
+                    + (security.usesTls() ? ", inside TLS; " : ", unencrypted; use SASL_SSL, and ")
+                    + "accept that with sasl.mechanism=PLAIN, and PlainLoginModule in any sasl.jaas.config");
+        }
+        return security.load();
+    }
+
+    /** Returns the configured SASL mechanism in upper case, or an empty string. */
+    public String mechanism() {
+        return credentials == null ? "" : credentials.mechanism();
+    }
+
+    /**
+     * Reads the files. The caller must send the credentials only by the {@link #mechanism}.
+     *
+     * @throws ConfigException if a file is unusable
+     */
+    public ChannelSecurity load() {
         try {
-            if (protocol.equals("SASL_SSL")) {
-                return new ChannelSecurity(new ClientTls(values).context(), ClientCredentials.of(values));
-            }
-            if (protocol.equals("SASL_PLAINTEXT")) {
-                // An application that was ported from Kafka relies on SCRAM to keep its password off the network.
-                if (values.text(SecurityOptions.MECHANISM).startsWith("SCRAM")) {
-                    throw new ConfigException("gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password"
-                            + " unencrypted; use SASL_SSL, or accept that with sasl.mechanism=PLAIN");
-                }
-                return new ChannelSecurity(null, ClientCredentials.of(values));
-            }
-            warnIfSet(
-                    values,
-                    protocol,
-                    List.of(SecurityOptions.USERNAME, SecurityOptions.JAAS_CONFIG, SecurityOptions.TOKEN_FILE));
-            if (protocol.equals("SSL")) {
-                return new ChannelSecurity(new ClientTls(values).context(), null);
-            }
-            warnIfSet(values, protocol, List.of(SecurityOptions.CA_LOCATION, SecurityOptions.TRUSTSTORE_LOCATION));
-            return ChannelSecurity.PLAINTEXT;
+            return new ChannelSecurity(
+                    usesTls() ? tls.context() : null, credentials == null ? null : credentials.header());
         } catch (IOException e) {
             throw new ConfigException("cannot set up security.protocol=" + protocol + ": " + e.getMessage());
         }
     }
 
     /**
-     * Returns the CAs and the certificate of a client configuration for use with sockets, whatever its protocol.
+     * Returns the CAs and the certificate for use with sockets, whatever the protocol.
      *
-     * @throws ConfigException if the options conflict, or a file is unusable
+     * @throws ConfigException if a file is unusable
      */
-    public static SSLContext jdkContext(Map<?, ?> options) {
+    public SSLContext jdkContext() {
         try {
-            return new ClientTls(TABLE.read(options)).jdkContext();
+            return tls.jdkContext();
         } catch (IOException | GeneralSecurityException e) {
             throw new ConfigException("cannot set up TLS: " + e.getMessage());
         }
     }
 
-    private static void warnIfSet(OptionValues values, String protocol, List<String> names) {
-        names.stream()
-                .filter(name -> !values.text(name).isEmpty())
-                .forEach(name -> LOG.warn("option {} has no effect with security.protocol={}", name, protocol));
+    /** Returns new parameters with the TLS versions and cipher suites that a socket may use. */
+    public SSLParameters jdkParameters() {
+        return tls.parameters();
+    }
+
+    private boolean usesTls() {
+        return protocol.endsWith("SSL");
     }
 }

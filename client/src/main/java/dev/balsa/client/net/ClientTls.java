@@ -19,6 +19,7 @@ import static dev.balsa.client.config.SecurityOptions.TRUSTSTORE_TYPE;
 
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.Pem;
 import dev.balsa.common.tls.TlsIdentity;
@@ -32,11 +33,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -45,14 +49,42 @@ import org.jspecify.annotations.Nullable;
 final class ClientTls {
     private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
 
+    /** Older configurations list these, which are never offered. */
+    private static final List<String> OBSOLETE_PROTOCOLS = List.of("TLSv1", "TLSv1.1");
+
     private final OptionValues options;
+    private final List<String> protocols;
+    private final List<String> ciphers;
 
     ClientTls(OptionValues options) {
         this.options = options;
-        requireAtMostOne(CA_LOCATION, TRUSTSTORE_LOCATION, TRUSTSTORE_CERTIFICATES);
-        requireAtMostOne(CERTIFICATE_LOCATION, KEYSTORE_LOCATION, KEYSTORE_CERTIFICATE_CHAIN);
+        options.requireAtMostOne(CA_LOCATION, TRUSTSTORE_LOCATION, TRUSTSTORE_CERTIFICATES);
+        options.requireAtMostOne(CERTIFICATE_LOCATION, KEYSTORE_LOCATION, KEYSTORE_CERTIFICATE_CHAIN);
         requireBothOrNeither(CERTIFICATE_LOCATION, KEY_LOCATION);
         requireBothOrNeither(KEYSTORE_CERTIFICATE_CHAIN, KEYSTORE_KEY);
+        requireFor(TRUSTSTORE_PASSWORD, TRUSTSTORE_LOCATION);
+        requireFor(KEYSTORE_PASSWORD, KEYSTORE_LOCATION);
+        requireFor(KEY_PASSWORD, KEY_LOCATION, KEYSTORE_LOCATION, KEYSTORE_KEY);
+        List<String> enabled = new ArrayList<>(options.list(ENABLED_PROTOCOLS));
+        enabled.removeAll(OBSOLETE_PROTOCOLS);
+        if (enabled.isEmpty() || !PROTOCOLS.containsAll(enabled)) {
+            throw new ConfigException("option " + ENABLED_PROTOCOLS + " has an unsupported version; use " + PROTOCOLS);
+        }
+        protocols = List.copyOf(enabled);
+        ciphers = ConfigType.elements(options.text(CIPHER_SUITES));
+        for (String cipher : ciphers) {
+            if (!List.of(((SSLSocketFactory) SSLSocketFactory.getDefault()).getSupportedCipherSuites())
+                    .contains(cipher)) {
+                throw new ConfigException("option " + CIPHER_SUITES + " names the unsupported suite '" + cipher
+                        + "'; use Java's names, such as TLS_AES_128_GCM_SHA256");
+            }
+        }
+    }
+
+    /** Returns the versions and cipher suites for a socket. */
+    SSLParameters parameters() {
+        return new SSLParameters(
+                ciphers.isEmpty() ? null : ciphers.toArray(String[]::new), protocols.toArray(String[]::new));
     }
 
     /** Returns a context whose new connections follow changes to the files. */
@@ -66,12 +98,6 @@ final class ClientTls {
     }
 
     private SslContext load() throws IOException {
-        List<String> protocols = options.list(ENABLED_PROTOCOLS).stream()
-                .filter(PROTOCOLS::contains)
-                .toList();
-        if (protocols.isEmpty()) {
-            throw new IOException(ENABLED_PROTOCOLS + " must name one of " + PROTOCOLS);
-        }
         try {
             SslContextBuilder builder = GrpcSslContexts.forClient()
                     .trustManager(hostTrust())
@@ -82,7 +108,7 @@ final class ClientTls {
                 builder.keyManager(keys);
             }
             if (has(CIPHER_SUITES)) {
-                builder.ciphers(List.of(options.text(CIPHER_SUITES).split("\\s*,\\s*")));
+                builder.ciphers(ciphers);
             }
             return builder.build();
         } catch (GeneralSecurityException | IllegalArgumentException e) {
@@ -166,13 +192,13 @@ final class ClientTls {
     }
 
     private boolean has(String option) {
-        return !options.text(option).isEmpty();
+        return options.has(option);
     }
 
-    private void requireAtMostOne(String... names) {
-        List<String> set = Stream.of(names).filter(this::has).toList();
-        if (set.size() > 1) {
-            throw new ConfigException("options " + String.join(" and ", set) + " conflict; set only one");
+    private void requireFor(String password, String... files) {
+        if (has(password) && Stream.of(files).noneMatch(this::has)) {
+            throw new ConfigException("option " + password + " has no effect without " + String.join(" or ", files)
+                    + "; set that too, or remove the password");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.common.config;
 
+import dev.balsa.common.net.Urls;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,7 +45,9 @@ public record ConfigKey<T>(
         try {
             return type.parser().apply(value);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(name + ": " + e.getMessage() + "; allowed: " + range(), e);
+            // Without the cause, whose message is not redacted.
+            throw new IllegalArgumentException(
+                    name + ": " + Urls.redact(String.valueOf(e.getMessage())) + "; allowed: " + range());
         }
     }
 }

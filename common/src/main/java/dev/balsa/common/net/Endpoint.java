@@ -57,11 +57,11 @@ public record Endpoint(String host, int port) {
     }
 
     private static boolean hasValidCharacters(String host) {
-        return host.chars().allMatch(c -> c > ' ' && c < 127 && "/@\\\"'".indexOf(c) < 0);
+        return host.chars().allMatch(c -> c > ' ' && c < 127 && "/@?#\\\"'".indexOf(c) < 0);
     }
 
     private static IllegalArgumentException invalid(String text) {
         return new IllegalArgumentException(
-                "'" + text + "' is not host:port, for example 127.0.0.1:9092 or [::1]:9092");
+                "'" + Urls.redactAddress(text) + "' is not host:port, for example 127.0.0.1:9092 or [::1]:9092");
     }
 }

@@ -19,6 +19,7 @@ import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.net.Urls;
 import dev.balsa.proto.v1.OptionEntry;
 import dev.balsa.proto.v1.OptionSource;
 import java.nio.file.Path;
@@ -211,7 +212,7 @@ final class OptionDescriptions {
                 .setSource(OptionSource.OPTION_SOURCE_DEFAULT);
         settings.forEach(setting -> entry.addSynonyms(OptionEntry.Synonym.newBuilder()
                 .setName(setting.name())
-                .setValue(setting.value())
+                .setValue(Urls.redact(setting.value()))
                 .setSource(OptionSource.valueOf("OPTION_SOURCE_" + setting.source()))));
         return entry.getSynonymsCount() == 0
                 ? entry
