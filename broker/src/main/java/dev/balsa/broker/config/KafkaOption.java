@@ -25,7 +25,8 @@ public record KafkaOption(ConfigKey<?> definition, boolean isDynamic) {
 
     /** Finds an option, also in its form for one listener or SASL mechanism. */
     public static Optional<KafkaOption> of(String name) {
-        return Optional.ofNullable(ALL.get(name.replaceFirst("^listener[.]name[.][^.]+[.]([^.]+[.](?=sasl[.]))?", "")));
+        return Optional.ofNullable(ALL.get(
+                name.replaceFirst("^listener[.]name[.][^.]+[.]([^.]+[.](?=sasl[.]|connections[.]max[.]reauth))?", "")));
     }
 
     /** @throws IllegalArgumentException with the remedy, but without the value, which may be a secret */

@@ -72,6 +72,10 @@ final class ImportConfigCommand implements Callable<Integer> {
             problems.addAll(e.problems());
         }
         terminal.result(Json.of("options", imported, "problems", problems), lines);
+        imported.stream()
+                .filter(option -> option.outcome() == ImportedOption.Outcome.UNKNOWN)
+                .forEach(option ->
+                        terminal.progress("warning: left out " + escape(option.name()) + ": " + option.note()));
         problems.forEach(problem -> terminal.progress("unresolved: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }

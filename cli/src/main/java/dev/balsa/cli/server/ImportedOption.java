@@ -1,5 +1,6 @@
 package dev.balsa.cli.server;
 
+import dev.balsa.common.net.Urls;
 import java.util.Map;
 
 /**
@@ -12,6 +13,8 @@ record ImportedOption(Outcome outcome, String name, String note, Map<String, Str
         KEPT,
         TRANSLATED,
         DROPPED,
+        /** Left out with a warning, since its effect in Kafka is not known. */
+        UNKNOWN,
         ADDED,
         /** Its result keeps a broker from starting, so that it cannot be overlooked. */
         UNRESOLVED
@@ -26,6 +29,6 @@ record ImportedOption(Outcome outcome, String name, String note, Map<String, Str
     }
 
     static ImportedOption unresolved(String name, String value, String note) {
-        return new ImportedOption(Outcome.UNRESOLVED, name, note, Map.of(name, value));
+        return new ImportedOption(Outcome.UNRESOLVED, name, Urls.redact(note), Map.of(name, Urls.redact(value)));
     }
 }

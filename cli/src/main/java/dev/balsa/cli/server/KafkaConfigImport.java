@@ -8,8 +8,10 @@ import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.server.ImportedOption.Outcome;
+import dev.balsa.client.config.SecurityRules;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
+import dev.balsa.common.net.Urls;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Translates the options of a Kafka broker. */
 final class KafkaConfigImport {
@@ -27,6 +30,20 @@ final class KafkaConfigImport {
     private static final String TRANSACTIONS_FACTOR = "transaction.state.log.replication.factor";
     private static final Set<String> UNLIMITED =
             Set.of(Integer.toString(Integer.MAX_VALUE), Double.toString(Double.MAX_VALUE));
+
+    private static final String NOT_COPIED = "(not copied)";
+    private static final Pattern LISTENER_PREFIX = Pattern.compile("^listener[.]name[.][^.]+[.]");
+
+    /** Options of Kafka that its reference does not list, by their pattern. */
+    private static final Map<String, String> UNLISTED = Map.of(
+            "zookeeper[.].*|broker[.]id[.]generation[.]enable|reserved[.]broker[.]max[.]id",
+            "Balsa does not use ZooKeeper.",
+            "inter[.]broker[.]protocol[.]version|log[.]message[.]format[.]version|unstable[.].*",
+            "It selects versions of Kafka's protocols and formats.",
+            "(rsm|rlmm)[.]config[.].*",
+            "Tiered storage needs only object.store.url.",
+            "config[.]providers[.].*",
+            "Balsa loads no plug-ins.");
 
     private final Map<String, String> kafka;
 
@@ -63,6 +80,12 @@ final class KafkaConfigImport {
     }
 
     private ImportedOption translate(String name, String value) {
+        if (isForControllerListener(name)) {
+            return forControllerListener(name, value);
+        }
+        if (LISTENER_PREFIX.matcher(name).replaceFirst("").equals("max.connections") && UNLIMITED.contains(value)) {
+            return ImportedOption.dropped(name, "Balsa has no unlimited value, so its default applies.");
+        }
         return switch (name) {
             case "listeners" -> listeners();
             case "advertised.listeners",
@@ -74,7 +97,7 @@ final class KafkaConfigImport {
             case OFFSETS_FACTOR, TRANSACTIONS_FACTOR -> internalFactor(name);
             case "broker.heartbeat.interval.ms", "broker.session.timeout.ms" ->
                 ImportedOption.dropped(name, "In Balsa, election.timeout.ms decides how soon a broker is replaced.");
-            case "max.connections", "group.max.size", "log.cleaner.io.max.bytes.per.second" ->
+            case "group.max.size", "log.cleaner.io.max.bytes.per.second" ->
                 UNLIMITED.contains(value)
                         ? ImportedOption.dropped(name, "Balsa has no unlimited value, so its default applies.")
                         : unchanged(name, value);
@@ -95,12 +118,22 @@ final class KafkaConfigImport {
                         name,
                         "Create the ACLs again with `balsa acl`.",
                         Map.of(BrokerKeys.AUTHORIZATION_ENABLE.name(), Boolean.toString(!value.isEmpty())));
-            default ->
-                isForControllerListener(name)
-                        ? ImportedOption.dropped(
-                                name, "Set peer.ssl.ca.location to secure the connections between nodes.")
-                        : unchanged(name, value);
+            default -> unchanged(name, value);
         };
+    }
+
+    /** The controller listener becomes the peer listener, which has options of its own only for TLS. */
+    private static ImportedOption forControllerListener(String name, String value) {
+        if (name.matches(".*[.](ssl|sasl)[.].*")) {
+            return ImportedOption.dropped(name, "Set peer.ssl.ca.location to secure the connections between nodes.");
+        }
+        ImportedOption general = unchanged(name, value);
+        return general.outcome() == Outcome.DROPPED
+                ? general
+                : ImportedOption.unresolved(
+                        name,
+                        NOT_COPIED,
+                        "This listener becomes peer.listener, which has no such option; remove the line.");
     }
 
     private boolean isForControllerListener(String option) {
@@ -132,7 +165,7 @@ final class KafkaConfigImport {
                 .or(() -> ListenerKeys.override(name))
                 .orElse(BrokerSettings.OPTIONS.broker().get(name));
         if (option == null) {
-            return ImportedOption.dropped(name, "Neither Balsa nor Kafka 4.4 has this option.");
+            return unknown(name);
         }
         try {
             new ConfigReader(BrokerSettings.OPTIONS)
@@ -141,15 +174,45 @@ final class KafkaConfigImport {
         } catch (ConfigException e) {
             return ImportedOption.unresolved(
                     name,
-                    option.type().kind() == ConfigType.Kind.PASSWORD ? "(not copied)" : value,
+                    option.type().kind() == ConfigType.Kind.PASSWORD ? NOT_COPIED : value,
                     e.problems().getFirst().replace(name + ": ", ""));
         }
         if (!option.hasEffect()) {
             return ImportedOption.dropped(name, option.doc());
         }
+        if (!Urls.redact(value).equals(value)) {
+            return ImportedOption.unresolved(name, NOT_COPIED, "Its URL may hold credentials; copy it by hand.");
+        }
         return KafkaOption.of(name).isPresent()
                 ? ImportedOption.dropped(name, "It has its default value.")
                 : new ImportedOption(Outcome.KEPT, name, "", Map.of(name, value));
+    }
+
+    /** Kafka also reads internal options and those of plug-ins, so an unknown one may well have an effect there. */
+    private static ImportedOption unknown(String name) {
+        String general = LISTENER_PREFIX.matcher(name).replaceFirst("");
+        if (!general.equals(name)) {
+            return ImportedOption.unresolved(
+                    name,
+                    NOT_COPIED,
+                    BrokerSettings.OPTIONS.broker().containsKey(general)
+                            ? "Balsa cannot set it for one listener; set " + general + ", or remove the line."
+                            : "Balsa has no such option for a listener; remove the line if you can do without it.");
+        }
+        return UNLISTED.entrySet().stream()
+                .filter(family -> name.matches(family.getKey()))
+                .map(family -> ImportedOption.dropped(name, family.getValue()))
+                .findFirst()
+                .orElseGet(() -> SecurityRules.isSecurityOption(name) || name.matches(".*(authoriz|principal|acl[.]).*")
+                        ? ImportedOption.unresolved(
+                                name,
+                                NOT_COPIED,
+                                "Balsa has no such security option; remove the line if you can do without it.")
+                        : new ImportedOption(
+                                Outcome.UNKNOWN,
+                                name,
+                                "Balsa has no such option. In Kafka, it may be internal, obsolete or read by a plug-in.",
+                                Map.of()));
     }
 
     private ImportedOption listeners() {

@@ -57,6 +57,7 @@ class ImportConfigTest {
                         .setErr(new PrintWriter(err))
                         .execute("server", "import-config", file.toString()),
                 err::toString);
+        assertTrue(err.toString().contains("warning: left out vendor.license"), err::toString);
         assertFalse((out + " " + err).contains("s3cret"));
         kafka.lines()
                 .forEach(line -> assertTrue(
@@ -86,10 +87,20 @@ class ImportConfigTest {
             listeners=PLAINTEXT://:9092,HOST://localhost:29092,CONTROLLER://:9093
             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
             listener.name.host.connections.max.idle.ms=5000
+            listener.name.host.max.connections=100
+            listener.name.host.num.network.threads=2
+            listener.name.plaintext.max.connections=2147483647
+            zookeeper.ssl.client.enable=true
             listener.name.controller.sasl.enabled.mechanisms=PLAIN
             """, 0).read();
         assertEquals("PLAINTEXT://:9092,HOST://localhost:29092", config.text(ListenerKeys.LISTENERS));
+        assertEquals("100", config.explicit().get("listener.name.host.max.connections"));
         assertEquals("5000", config.forListener("HOST").text(ConnectionKeys.MAX_IDLE_MS));
+    }
+
+    @Test
+    void aUrlWithCredentialsIsNotCopied() throws Exception {
+        var _ = imported(STANDALONE + "jwt.jwks.url=https://host/keys?key=s3cret", 1);
     }
 
     @Test
@@ -118,6 +129,14 @@ class ImportConfigTest {
             strings = {
                 "listener.security.protocol.map=PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT",
                 "listener.name.external.plain.sasl.jaas.config=password=s3cret",
+                "listener.name.plaintext.max.connection.creation.rate=10",
+                "listener.name.plaintext.scram-sha-256.connections.max.reauth.ms=1000",
+                "listener.name.plaintext.message.max.bytes=1000",
+                "listener.name.plaintext.vendor.option=s3cret",
+                "listener.name.controller.max.connections=10",
+                "sasl.vendor.option=s3cret",
+                "sasl.oauthbearer.jwks.endpoint.url=https://a:s3cret@host/keys?key=s3cret",
+                "listeners=PLAINTEXT://a:s3cret@host:9092",
                 "min.insync.replicas=3",
                 "listeners=9092"
             })
