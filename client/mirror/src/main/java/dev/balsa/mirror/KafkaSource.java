@@ -53,7 +53,7 @@ public final class KafkaSource implements Source, AutoCloseable {
      * @throws MirrorException if a security option is unknown or would have no effect
      */
     public KafkaSource(ThreadScheduler scheduler, Map<String, String> options) {
-        SourceOptions.check(options);
+        KafkaSourceOptions.check(options);
         this.scheduler = scheduler;
         this.calls = new KafkaCalls(scheduler);
         this.options.putAll(options);

@@ -15,8 +15,8 @@ import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.JaasContext;
 
 /** Rejects the security options of a source that Kafka's clients would ignore. */
-final class SourceOptions {
-    private SourceOptions() {}
+final class KafkaSourceOptions {
+    private KafkaSourceOptions() {}
 
     /** @throws MirrorException with the cause and a remedy, but no secret */
     static void check(Map<String, String> given) {

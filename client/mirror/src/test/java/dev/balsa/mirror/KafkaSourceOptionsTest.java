@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SourceOptionsTest {
+class KafkaSourceOptionsTest {
     private static void open(Map<String, String> options) {
         try (var scheduler = new ThreadScheduler()) {
             new KafkaSource(scheduler, options).close();
