@@ -4,9 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.v1.CloseConnectionsRequest;
+import dev.balsa.proto.v1.CloseConnectionsResponse;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -20,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Connection and request size limits of the client listener. */
 @Tag("full")
@@ -51,21 +59,59 @@ class ClientLimitsTest {
                         .build());
     }
 
-    @Test
-    void rejectsExcessConnectionsWithReason() throws Exception {
-        try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1).option("max.connections", "2")) {
+    private static long initProducer(ManagedChannel channel) {
+        return ProduceServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .initProducer(InitProducerRequest.getDefaultInstance())
+                .getProducerId();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"max.connections", "listener.name.grpc.max.connections"})
+    void rejectsExcessConnectionsWithReasonButServesTheOperator(String option) throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1).option(option, "2")) {
             brokers.start(1);
             Broker broker = brokers.broker(1);
             ManagedChannel first = connect(broker);
             metadata(first);
             metadata(connect(broker));
-            StatusRuntimeException error = assertThrows(StatusRuntimeException.class, () -> metadata(connect(broker)));
+
+            StatusRuntimeException error =
+                    assertThrows(StatusRuntimeException.class, () -> initProducer(connect(broker)));
+
             assertTrue(String.valueOf(error.getMessage()).contains("raise max.connections"), error.getMessage());
             metadata(first);
+            metadata(connect(broker));
             first.shutdownNow();
             Awaitility.await("a free connection slot")
                     .ignoreExceptions()
-                    .until(() -> !metadata(connect(broker)).getClusterId().isEmpty());
+                    .until(() -> initProducer(connect(broker)) >= 0);
+        }
+    }
+
+    @Test
+    void administratorClosesTheConnectionsOfAnAddressOnAllBrokers() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 2, 1)) {
+            brokers.start(1, 2);
+            List<ManagedChannel> clients = List.of(connect(brokers.broker(1)), connect(brokers.broker(2)));
+            for (ManagedChannel client : clients) {
+                Awaitility.await().until(() -> metadata(client).getBrokersCount() == 2);
+            }
+            var admin = SecurityServiceGrpc.newBlockingStub(connect(brokers.broker(1)));
+            CloseConnectionsRequest.Builder request = CloseConnectionsRequest.newBuilder();
+            assertThrows(StatusRuntimeException.class, () -> admin.closeConnections(request.build()));
+            assertEquals(
+                    CloseConnectionsResponse.getDefaultInstance(),
+                    admin.closeConnections(request.setHost("127.0.0.2").build()));
+
+            CloseConnectionsResponse closed =
+                    admin.closeConnections(request.setHost("127.0.0.1").build());
+
+            assertEquals(2, closed.getConnections());
+            assertEquals(List.of(), closed.getMissingBrokersList());
+            for (ManagedChannel client : clients) {
+                Awaitility.await().until(() -> client.getState(false) != ConnectivityState.READY);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
@@ -470,10 +471,13 @@ class LimitsTest {
         start();
         List<Socket> leaked = new ArrayList<>();
         try {
-            while (leaked.size() < 25) {
+            while (leaked.size() < 25 + ConnectionBudget.ENTRANCE) {
                 leaked.add(new Socket(InetAddress.getLoopbackAddress(), brokers.clientPort(1)));
             }
-            TransactionCalls.eventually(() -> limit(Limit.CONNECTIONS).getRejections() == 6);
+            TransactionCalls.eventually(() -> limit(Limit.CONNECTIONS).getRejections()
+                            + limit(Limit.CONNECTIONS).getEvictions()
+                    == 6);
+            assertEquals("127.0.0.1 (not logged in)", limit(Limit.CONNECTIONS).getHolder());
             assertTrue(reports("LIMIT_REACHED", Limit.CONNECTIONS));
             BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "established");
         } finally {
