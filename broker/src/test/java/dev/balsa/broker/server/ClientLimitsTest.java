@@ -92,7 +92,8 @@ class ClientLimitsTest {
     @Test
     void administratorClosesTheConnectionsOfAnAddressOnAllBrokers() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 2, 1)) {
-            brokers.start(1, 2);
+            brokers.start(1);
+            brokers.start(2);
             List<ManagedChannel> clients = List.of(connect(brokers.broker(1)), connect(brokers.broker(2)));
             for (ManagedChannel client : clients) {
                 Awaitility.await().until(() -> metadata(client).getBrokersCount() == 2);
