@@ -73,7 +73,7 @@ class ClientLimitsTest {
             brokers.start(1);
             Broker broker = brokers.broker(1);
             ManagedChannel first = connect(broker);
-            metadata(first);
+            Awaitility.await("a controller").ignoreExceptions().until(() -> initProducer(first) >= 0);
             metadata(connect(broker));
 
             StatusRuntimeException error =
