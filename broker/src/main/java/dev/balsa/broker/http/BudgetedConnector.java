@@ -5,6 +5,7 @@ import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.TcpKeepalive;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
@@ -81,6 +82,9 @@ final class BudgetedConnector extends ServerConnector {
     protected SocketChannelEndPoint newEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
         Admission admission = Objects.requireNonNull(admissions.get(channel), "the connection was not admitted");
         var socket = new Socket(channel, selector, key, admission.charge());
+        if (socket.getRemoteSocketAddress() instanceof InetSocketAddress address) {
+            admission.charge().setHost(address.getAddress().getHostAddress());
+        }
         socket.setIdleTimeout(getIdleTimeout());
         admission.eviction().target = socket;
         return socket;

@@ -256,7 +256,13 @@ record ApplicationLayer(
                 new ClientsApi(
                         brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
                 new DisconnectApi(
-                        brokerId, control.connections, memory.evictor(), metadata, peers.forwarding.groups(), access),
+                        brokerId,
+                        control.connections,
+                        control.http,
+                        memory.evictor(),
+                        metadata,
+                        peers.forwarding.groups(),
+                        access),
                 access,
                 new Relay(peers.relay, memory),
                 new MaintenanceApi(controller, control.recovery, access));

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.api.routing.ControllerPeers;
 import dev.balsa.broker.api.routing.KnownLeaders;
@@ -61,6 +62,7 @@ final class ControlPlane {
     final ClientMemory memory;
     final FetchSessions fetchSessions;
     final ConnectionBudget connections;
+    final HttpBudget http;
     final ConditionMonitor conditions;
     final LoadMonitor load;
     final BrokerSession session;
@@ -124,17 +126,17 @@ final class ControlPlane {
                 context.threads()::scheduleUnlessStopped);
         connections = connectionBudget(context, metadata);
         long maxOpenFiles = context.dependencies().files().maxOpenFiles();
-        node.httpBudget()
-                .useLimits(
-                        context.heap().account(HeapUse.HTTP),
-                        () -> context.settings()
-                                .maxHttpConnections(
-                                        maxOpenFiles, metadata.image().brokers().size()));
+        http = node.httpBudget();
+        http.useLimits(
+                context.heap().account(HeapUse.HTTP),
+                () -> context.settings()
+                        .maxHttpConnections(
+                                maxOpenFiles, metadata.image().brokers().size()));
         Monitors monitors = context.monitors();
         monitors.limits.add(memory::limits);
         monitors.limits.add(() -> List.of(fetchSessions.usage(), connections.usage()));
         if (context.settings().httpListener().isPresent()) {
-            monitors.limits.add(node.httpBudget()::limits);
+            monitors.limits.add(http::limits);
         }
         conditions = new ConditionMonitor(
                 new ConditionMonitor.Sources(

@@ -478,7 +478,7 @@ class LimitsTest {
                             + limit(Limit.CONNECTIONS).getEvictions()
                     == 6);
             assertEquals("127.0.0.1 (not logged in)", limit(Limit.CONNECTIONS).getHolder());
-            assertTrue(reports("LIMIT_REACHED", Limit.CONNECTIONS));
+            assertTrue(reports("LIMIT_NEAR", Limit.CONNECTIONS));
             BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "established");
         } finally {
             for (Socket socket : leaked) {

@@ -11,7 +11,8 @@ import picocli.CommandLine.Option;
         name = "disconnect",
         description = {
             "Closes the connections and ends the calls of a principal or an address on all brokers.",
-            "The clients may connect again. To keep them out, delete the user or deny it with an ACL first."
+            "A proxy's connection is closed if its latest call matches, which also ends the calls of its other users.",
+            "The clients may connect again. To keep them out, first delete the user or stop issuing its tokens."
         },
         footer = {"", "Example:", "  balsa cluster disconnect --principal User:shop"})
 final class DisconnectCommand extends AdminCommand {

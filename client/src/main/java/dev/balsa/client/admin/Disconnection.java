@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The result of {@link SecurityAdmin#closeConnections}.
  *
- * @param connections the gRPC and Kafka connections that were closed
+ * @param connections the connections that were closed
  * @param calls the open calls that were ended, on any listener
  * @param missingBrokers did not respond, and may still serve the clients
  */

@@ -19,7 +19,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollTcpInfo;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
-import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -52,9 +51,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final String TOKEN_EXPIRED = "its token has expired";
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** Absent on a channel without a socket. */
-    static final AttributeKey<ConnectionBudget.Connection> PLACE = AttributeKey.valueOf("balsa-place");
-
     /** The requests that may use the reserve for administrators. Every tool starts by reading the metadata. */
     private static final Set<ApiKeys> ADMINISTRATIVE = Arrays.stream(ApiKeys.values())
             .filter(key -> key.name.matches("Metadata|(Describe|List|Create|Delete|Alter|IncrementalAlter|Elect).*"))
@@ -87,7 +83,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean discarding;
 
     Connection(Channel channel, ScheduledExecutorService loop, ListenerDependencies dependencies, ApiTable apis) {
-        place = channel.attr(PLACE).get();
+        place = channel.attr(KafkaServer.PLACE).get();
         this.channel = channel;
         this.dependencies = dependencies;
         this.apis = apis;

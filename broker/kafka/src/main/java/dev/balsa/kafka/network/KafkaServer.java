@@ -20,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -37,6 +38,9 @@ import org.slf4j.LoggerFactory;
 /** Accepts Kafka connections. Thread-safe. */
 public final class KafkaServer implements ListenerExtension.Bound {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaServer.class);
+    /** Absent on a channel without a socket. */
+    static final AttributeKey<ConnectionBudget.Connection> PLACE = AttributeKey.valueOf("balsa-place");
+
     private static final int MIN_READ_BYTES = 512;
     /** Holds the first message of a TLS handshake, which reveals a client of another protocol. */
     private static final int FIRST_READ_BYTES = 2 << 10;
@@ -105,7 +109,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
                             .tryAccept(address.getAddress().getHostAddress(), reason -> evict(channel, reason))
                     : null;
             if (place != null) {
-                channel.attr(Connection.PLACE).set(place);
+                channel.attr(PLACE).set(place);
                 var _ = channel.closeFuture().addListener(_ -> place.close());
                 context.fireChannelRead(channel);
             } else {

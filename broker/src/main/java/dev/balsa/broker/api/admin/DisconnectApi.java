@@ -4,6 +4,7 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.Evictor;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
@@ -30,6 +31,7 @@ public final class DisconnectApi {
 
     private final int brokerId;
     private final ConnectionBudget connections;
+    private final HttpBudget http;
     private final Evictor calls;
     private final MetadataSource metadata;
     private final PeerCalls peers;
@@ -38,12 +40,14 @@ public final class DisconnectApi {
     public DisconnectApi(
             int brokerId,
             ConnectionBudget connections,
+            HttpBudget http,
             Evictor calls,
             MetadataSource metadata,
             PeerCalls peers,
             AccessControl accessControl) {
         this.brokerId = brokerId;
         this.connections = connections;
+        this.http = http;
         this.calls = calls;
         this.metadata = metadata;
         this.peers = peers;
@@ -57,7 +61,7 @@ public final class DisconnectApi {
                     .setCalls(calls.evictAll(
                             isSelected,
                             Failure.of(ErrorReason.THROTTLED, REASON).withRetryAfterMs(RETRY_MS)))
-                    .setConnections(connections.closeAll(isSelected, REASON));
+                    .setConnections(connections.closeAll(isSelected, REASON) + http.closeAll(isSelected));
             List<CompletableFuture<CloseConnectionsResponse>> others = metadata.image().brokers().keySet().stream()
                     .filter(id -> id != brokerId && !request.getNoForward())
                     .map(id -> ask(context, id, request))

@@ -170,6 +170,13 @@ public final class ByteBudget {
             }
             add(share, -bytes);
         }
+        if (isWithoutLogin && isFair) {
+            // Logins must go on while the holders together have taken all that they may.
+            demand.set(new Demand(
+                    bytes + limitBytes / ADMINISTRATOR_DIVISOR - freeBytes,
+                    holders.equalShare(share.holder.name(), capacityBytes - limitBytes / RESERVE_DIVISOR)));
+            signalDemand();
+        }
         if (!isWithoutLogin && (!isFair || freeBytes - bytes < limitBytes / LOW_WATERMARK_DIVISOR)) {
             shortage = true;
         }

@@ -60,6 +60,12 @@ public final class ConnectionBudget {
             return unknown.size() + admitted.size() + reserve.size();
         }
 
+        /** Connections without a login give way to any client, so they never make the limit count as reached. */
+        int used() {
+            int limit = max.getAsInt();
+            return admitted.size() >= limit ? size() : Math.min(size(), limit - 1);
+        }
+
         boolean hasEntrance() {
             return unknown.size() < ENTRANCE || unknown.size() + admitted.size() < max.getAsInt() + ENTRANCE;
         }
@@ -107,19 +113,22 @@ public final class ConnectionBudget {
     public void tick() {
         List<Connection> victims = new ArrayList<>();
         synchronized (this) {
-            int allowance = Math.max(ENTRANCE, broker.max.getAsInt() / ALLOWANCE_DIVISOR);
-            while (broker.unknown.size() > allowance) {
-                Optional<Connection> oldest = broker.unknown.ofLargest().stream()
-                        .takeWhile(connection -> connection.isOlderThan(LOGIN_NANOS))
-                        .filter(connection -> connection.listener.hasLogins)
-                        .findFirst();
-                if (oldest.isEmpty()) {
-                    break;
-                }
-                displace(oldest.get(), victims);
-            }
+            pools.forEach(pool -> trim(pool, victims));
         }
         victims.forEach(Connection::evict);
+    }
+
+    private void trim(Pool pool, List<Connection> victims) {
+        while (pool.unknown.size() > Math.max(ENTRANCE, pool.max.getAsInt() / ALLOWANCE_DIVISOR)) {
+            Optional<Connection> oldest = pool.unknown.ofLargest().stream()
+                    .takeWhile(connection -> connection.isOlderThan(LOGIN_NANOS))
+                    .filter(connection -> connection.listener.hasLogins)
+                    .findFirst();
+            if (oldest.isEmpty()) {
+                return;
+            }
+            displace(oldest.get(), victims);
+        }
     }
 
     /** Closes the connections whose latest request came from one of these holders, and returns their number. */
@@ -143,10 +152,10 @@ public final class ConnectionBudget {
     /** Shows the limit that is nearest to rejecting. */
     public synchronized LimitUsage usage() {
         Pool fullest = pools.stream()
-                .max(Comparator.comparingDouble(pool -> (double) pool.size() / Math.max(1, pool.max.getAsInt())))
+                .max(Comparator.comparingDouble(pool -> (double) pool.used() / Math.max(1, pool.max.getAsInt())))
                 .orElseThrow();
         return rejections
-                .usage(Limit.CONNECTIONS, fullest.size(), fullest.max.getAsInt())
+                .usage(Limit.CONNECTIONS, fullest.used(), fullest.max.getAsInt())
                 .heldBy(fullest.admitted.largest().orLarger(fullest.unknown.largest()));
     }
 
@@ -243,7 +252,7 @@ public final class ConnectionBudget {
          * @return null, or the error for the request; the caller must then close the connection
          */
         public @Nullable Failure onRequest(Holder requester) {
-            usedNanos = clock.nanos();
+            markUsed();
             if (isAdmitted && requester.name().equals(holder.name())) {
                 holder = requester;
                 return null;
@@ -265,6 +274,11 @@ public final class ConnectionBudget {
             } finally {
                 victims.forEach(Connection::evict);
             }
+        }
+
+        /** Notes a message of a stream, so that a busy connection is not taken for an idle one. */
+        public void markUsed() {
+            usedNanos = clock.nanos();
         }
 
         private boolean admit(Holder requester, List<Connection> victims) {

@@ -27,7 +27,7 @@ public final class Evictor {
     }
 
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** Younger calls are left alone, since a holder over its share cannot replace those that end by themselves. */
+    /** Memory that is held for less is left alone, since a holder over its share cannot replace what it releases. */
     private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /** Two clients on slow links would otherwise end each other's large messages for ever. */
     private static final long MIN_LARGE_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -87,6 +87,10 @@ public final class Evictor {
                 .eviction = eviction;
     }
 
+    long nanos() {
+        return clock.nanos();
+    }
+
     void forget(MemoryAccount account) {
         calls.remove(account);
     }
@@ -132,7 +136,7 @@ public final class Evictor {
         reclaim(responses, Limit.FETCH_MEMORY);
     }
 
-    /** Takes from the largest address, and there from the largest connection, so that a new client keeps its call. */
+    /** Takes from the largest address, and there old calls and large connections first, to spare a new client. */
     private void trimCallsWithoutLogin() {
         long excessBytes = requests.excessWithoutLogin();
         if (excessBytes <= 0) {
@@ -142,10 +146,12 @@ public final class Evictor {
                 account -> account.holder().kind() == Holder.Kind.NO_LOGIN ? account.heldBytes(requests, false) : 0);
         Map<ClientMemory.Shares, Long> byConnection = new HashMap<>();
         uses.forEach(use -> byConnection.merge(use.call.account.shares(), use.bytes, Long::sum));
-        Comparator<Use> order = Comparator.<Use>comparingLong(
-                        use -> -byConnection.getOrDefault(use.call.account.shares(), 0L))
+        long nowNanos = clock.nanos();
+        Comparator<Use> order = Comparator.<Use, Boolean>comparing(
+                        use -> nowNanos - use.call.startNanos < MIN_AGE_NANOS)
+                .thenComparingLong(use -> -byConnection.getOrDefault(use.call.account.shares(), 0L))
                 .thenComparingLong(use -> use.call.number);
-        take(uses, order, new ByteBudget.Demand(excessBytes, 0), 0, requests, Limit.REQUEST_MEMORY);
+        take(uses, order, new ByteBudget.Demand(excessBytes, 0), _ -> true, requests, Limit.REQUEST_MEMORY);
     }
 
     private void reclaim(ByteBudget budget, Limit limit) {
@@ -158,7 +164,10 @@ public final class Evictor {
                     case APPLICATION, ADMINISTRATOR -> account.heldBytes(budget, isLarge);
                     case BROKER, NO_LOGIN -> 0;
                 });
-                take(uses, largestThenNewest, demand, isLarge ? MIN_LARGE_AGE_NANOS : MIN_AGE_NANOS, budget, limit);
+                long latestNanos = clock.nanos() - (isLarge ? MIN_LARGE_AGE_NANOS : MIN_AGE_NANOS);
+                Predicate<Call> isOld =
+                        call -> call.account.heldSinceNanos(budget, isLarge, call.startNanos) - latestNanos <= 0;
+                take(uses, largestThenNewest, demand, isOld, budget, limit);
             }
         }
     }
@@ -179,7 +188,7 @@ public final class Evictor {
             List<Use> uses,
             Comparator<Use> order,
             ByteBudget.Demand demand,
-            long minAgeNanos,
+            Predicate<Call> isOld,
             ByteBudget budget,
             Limit limit) {
         record Ranked(Use use, long holderBytes) {}
@@ -192,7 +201,7 @@ public final class Evictor {
                 missingBytes -= use.bytes;
             } else {
                 heldBytes.merge(use.holder, use.bytes, Long::sum);
-                if (nowNanos - use.call.startNanos >= minAgeNanos) {
+                if (isOld.test(use.call)) {
                     candidates.add(use);
                 }
             }

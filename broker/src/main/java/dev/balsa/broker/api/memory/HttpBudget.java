@@ -19,8 +19,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +91,7 @@ public final class HttpBudget {
 
     private HeapAccount heap = HeapAccount.fixed(STARTUP_BYTES);
     private IntSupplier maxConnections = () -> MIN_CONNECTIONS;
-    private int openConnections;
+    private final Set<Connection> open = new LinkedHashSet<>();
     private int reservedCalls;
     private long connectionBytes;
     private long bufferBytes;
@@ -121,7 +123,7 @@ public final class HttpBudget {
         List<Connection> evicted = new ArrayList<>();
         try {
             synchronized (this) {
-                while (openConnections >= maxConnections.getAsInt() || !fits(bytes, CONNECTION_PARTS)) {
+                while (open.size() >= maxConnections.getAsInt() || !fits(bytes, CONNECTION_PARTS)) {
                     if (idle.isEmpty()) {
                         // The limits have fallen below what the calls hold. A probe must still be able to connect.
                         break;
@@ -131,7 +133,7 @@ public final class HttpBudget {
                     }
                 }
                 var connection = new Connection(evict);
-                openConnections++;
+                open.add(connection);
                 connection.becomeIdle();
                 connection.add(bytes);
                 return Optional.of(connection);
@@ -195,6 +197,18 @@ public final class HttpBudget {
             evicted.forEach(Connection::close);
         }
         evicted.forEach(connection -> connection.evict.run());
+    }
+
+    /** Closes the connections whose latest call came from one of these holders, and returns their number. */
+    public int closeAll(Predicate<Holder> isSelected) {
+        List<Connection> selected;
+        synchronized (this) {
+            selected =
+                    open.stream().filter(each -> isSelected.test(each.latest)).toList();
+            selected.forEach(Connection::close);
+        }
+        selected.forEach(connection -> connection.evict.run());
+        return selected.size();
     }
 
     private boolean hasElapsed(long graceStartNanos) {
@@ -288,6 +302,7 @@ public final class HttpBudget {
         private int openCalls;
         private int waitingCalls;
         private long idleSinceNanos;
+        private volatile Holder latest = Holder.BROKER;
         private boolean isClosed;
 
         private Connection(Runnable evict) {
@@ -320,6 +335,11 @@ public final class HttpBudget {
             } finally {
                 evicted.forEach(connection -> connection.evict.run());
             }
+        }
+
+        /** Names the client until its first call. */
+        public void setHost(String host) {
+            latest = Holder.beforeLogin(host);
         }
 
         public void shrink(long less) {
@@ -363,7 +383,7 @@ public final class HttpBudget {
          */
         public boolean isCrowded() {
             synchronized (HttpBudget.this) {
-                return openConnections > maxConnections.getAsInt() - calls.connectionsLeftFree || !fits(0, CALL_PARTS);
+                return open.size() > maxConnections.getAsInt() - calls.connectionsLeftFree || !fits(0, CALL_PARTS);
             }
         }
 
@@ -381,6 +401,7 @@ public final class HttpBudget {
                             ? calls.reject()
                             : calls.reject(holder.name() + " has its fair share of the HTTP calls");
                 }
+                latest = holder;
                 reservedCalls += isReserved ? 1 : 0;
                 shortCalls.add(holder.name(), 1);
                 calls.add(this, openCalls++, 1);
@@ -396,7 +417,7 @@ public final class HttpBudget {
                 if (!isClosed) {
                     add(-bytes);
                     isClosed = true;
-                    openConnections--;
+                    open.remove(this);
                     idle.remove(this);
                 }
             }

@@ -28,6 +28,8 @@ public final class MemoryAccount implements AutoCloseable {
     private volatile ClientMemory.Shares charged;
     private volatile Holder holder = Holder.BROKER;
     private boolean isTracked;
+    private long responseSinceNanos;
+    private long largeRequestSinceNanos;
     private long listingBytes;
     private long responseBytes;
     private long requestBytes;
@@ -61,6 +63,15 @@ public final class MemoryAccount implements AutoCloseable {
         holder = next;
     }
 
+    /** Like {@link #setHolder}, but only if the holder's share has room for the small request memory of the account. */
+    public synchronized void moveIfFits(Holder next) {
+        ByteBudget.Share share = shares.requests().of(next);
+        if (memory.requests().tryAcquire(share, requestBytes, priority.eighthsLeftFree)) {
+            setHolder(next);
+            memory.requests().release(share, requestBytes);
+        }
+    }
+
     /** {@link Holder#BROKER} until it is set. */
     public Holder holder() {
         return holder;
@@ -77,6 +88,11 @@ public final class MemoryAccount implements AutoCloseable {
     /** Ends the request, which releases its memory shortly after. The caller must hold no lock. */
     public void evict(Failure reason) {
         memory.evictor().evict(this, reason);
+    }
+
+    /** When the account last began to hold what {@link #heldBytes} counts, on the evictor's clock. */
+    synchronized long heldSinceNanos(ByteBudget budget, boolean isLarge, long startNanos) {
+        return !budget.equals(memory.requests()) ? responseSinceNanos : isLarge ? largeRequestSinceNanos : startNanos;
     }
 
     /** What the account has of the request or the response budget, in large or in regular acquisitions. */
@@ -129,6 +145,9 @@ public final class MemoryAccount implements AutoCloseable {
     /** Reserves memory for fetched records. Returns false if the budget is exhausted or the account is closed. */
     public synchronized boolean reserveResponse(long bytes) {
         boolean reserved = !closed && memory.responses().tryAcquire(charged.responses(), bytes);
+        if (reserved && responseBytes == 0) {
+            responseSinceNanos = memory.evictor().nanos();
+        }
         responseBytes += reserved ? bytes : 0;
         largeResponseBytes += reserved && memory.responses().isLarge(bytes) ? bytes : 0;
         return reserved;
@@ -171,6 +190,9 @@ public final class MemoryAccount implements AutoCloseable {
     public synchronized boolean reserve(long bytes) {
         boolean reserved = !closed && memory.requests().tryAcquire(charged.requests(), bytes, priority.eighthsLeftFree);
         requestBytes += reserved ? bytes : 0;
+        if (reserved && largeRequestBytes == 0 && memory.requests().isLarge(bytes)) {
+            largeRequestSinceNanos = memory.evictor().nanos();
+        }
         largeRequestBytes += reserved && memory.requests().isLarge(bytes) ? bytes : 0;
         return reserved;
     }

@@ -129,7 +129,7 @@ public final class CallTracer extends ServerStreamTracer {
 
     void onConnectionIdentified(Holder holder) {
         if (isProbe) {
-            memory().setHolder(holder.asApplication());
+            memory().moveIfFits(holder.asApplication());
         }
     }
 
@@ -256,11 +256,17 @@ public final class CallTracer extends ServerStreamTracer {
     public void inboundMessageRead(int sequence, long wireBytes, long plainBytes) {
         setStalled(false);
         awaitsRequest = false;
+        connection().markUsed();
         long bytes = finishMessage();
         if (isParsedLater) {
             unparsedBytes.addAndGet(bytes);
             connection().addUnparsedBytes(bytes);
         }
+    }
+
+    @Override
+    public void outboundMessage(int sequence) {
+        connection().markUsed();
     }
 
     /** Ends the current message, complete or aborted, and returns its size. */

@@ -51,6 +51,13 @@ final class ClientConnection {
         place = admitted;
     }
 
+    void markUsed() {
+        ConnectionBudget.Connection admitted = place;
+        if (admitted != null) {
+            admitted.markUsed();
+        }
+    }
+
     /** That of the latest call. */
     Holder holder() {
         ConnectionBudget.Connection admitted = place;

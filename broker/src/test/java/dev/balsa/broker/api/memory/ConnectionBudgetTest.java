@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.limit.Holding;
+import dev.balsa.broker.limit.LimitUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,6 +117,21 @@ class ConnectionBudgetTest {
         assertTrue(outside.describeLimit().contains("listener OUTSIDE"));
         assertEquals(5, takeAll(outside, SHOP));
         assertEquals(MAX - 10, takeAll(inside, LEAKY));
+    }
+
+    @Test
+    void strangerNeitherKeepsNorExhaustsTheLimitOfAListener() {
+        ConnectionBudget.Listener outside = budget.forListener("OUTSIDE", 40, true);
+        for (int i = 0; i < 45; i++) {
+            assertNotNull(accept(outside, "10.0.0.9"));
+        }
+        assertEquals(LimitUsage.Level.WARNING, budget.usage().level());
+
+        nanos += Duration.ofSeconds(10).toNanos();
+        budget.tick();
+        assertEquals(ConnectionBudget.ENTRANCE, budget.usage().used());
+        takeAll(outside, LEAKY);
+        assertEquals(LimitUsage.Level.EXHAUSTED, budget.usage().level());
     }
 
     @Test

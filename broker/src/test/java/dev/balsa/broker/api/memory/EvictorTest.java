@@ -172,6 +172,71 @@ class EvictorTest {
     }
 
     @Test
+    void newConnectionKeepsItsCallsBesideOldSingleOnesFromItsAddress() {
+        Holder stranger = Holder.beforeLogin("10.0.0.9");
+        for (int i = 0; i < CALLS / 16; i++) {
+            assertTrue(open(stranger, MemoryAccount.Priority.LONG_POLL));
+        }
+        advance(Duration.ofSeconds(1));
+        var newcomer = new ClientMemory.Shares();
+        assertTrue(call(stranger, newcomer, MemoryAccount.Priority.NORMAL).reserve(CALL_BYTES));
+        assertTrue(call(stranger, newcomer, MemoryAccount.Priority.NORMAL).reserve(CALL_BYTES));
+        advance(Duration.ofMillis(50));
+
+        assertEquals(2 * CALL_BYTES, newcomer.requests().usedBytes());
+    }
+
+    @Test
+    void callsFromBeforeTheLoginDoNotEnlargeAShare() {
+        Holder busy = Holder.of("User:busy", "10.0.0.1");
+        long heldBytes = (long) takeAll(busy, MemoryAccount.Priority.LONG_POLL) * CALL_BYTES;
+        MemoryAccount watch =
+                call(Holder.beforeLogin("10.0.0.1"), new ClientMemory.Shares(), MemoryAccount.Priority.LONG_POLL);
+        assertTrue(watch.reserve(CALL_BYTES));
+
+        watch.moveIfFits(busy);
+        assertEquals(heldBytes, usage(Limit.REQUEST_MEMORY).largest().used());
+        watch.moveIfFits(QUIET);
+        assertEquals(QUIET, watch.holder());
+        watch.close();
+        assertEquals(heldBytes, memory.requests().usedBytes());
+    }
+
+    @Test
+    void loginsGetRoomBesideManyGreedyPrincipalsAndAStranger() {
+        for (int i = 0; i < 50; i++) {
+            takeAll(Holder.of("User:tenant" + i, "10.0.0.1"), MemoryAccount.Priority.NORMAL);
+        }
+        takeAll(Holder.beforeLogin("10.0.0.9"), MemoryAccount.Priority.LONG_POLL);
+        advance(Duration.ofSeconds(1));
+
+        assertTrue(open(Holder.beforeLogin("10.0.0.3"), MemoryAccount.Priority.NORMAL));
+    }
+
+    @Test
+    void oldSubscriptionIsSparedWhileItsResponsesFlow() {
+        List<MemoryAccount> subscriptions = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            subscriptions.add(
+                    call(Holder.of("User:" + i, ""), new ClientMemory.Shares(), MemoryAccount.Priority.LONG_POLL));
+        }
+        advance(Duration.ofMinutes(5));
+        for (MemoryAccount subscription : subscriptions) {
+            assertTrue(subscription.reserveResponse(
+                    (CALLS * CALL_BYTES - memory.responses().usedBytes()) / 10));
+        }
+        Runnable fetch = () -> call(QUIET, new ClientMemory.Shares(), MemoryAccount.Priority.LONG_POLL)
+                .reserveResponse(CALL_BYTES);
+
+        fetch.run();
+        advance(Duration.ofMillis(50));
+        assertEquals(Map.of(), evicted);
+        fetch.run();
+        advance(Duration.ofSeconds(1));
+        assertTrue(evicted.containsKey("User:0"));
+    }
+
+    @Test
     void unreadResponsesOfOneUserSpareTheOthersOnTheSameConnection() {
         var proxy = new ClientMemory.Shares();
         Predicate<Holder> fetch =
