@@ -2,7 +2,7 @@ import re
 
 # A password may hold any character, so this reaches to the last @ unless the URL starts with a valid host.
 _USER_INFO = re.compile(
-    r"""://(?!(?:[\w.-]*|\[[\w:.%]+\])(?:[/?#,]|:\d+[/?#,](?!(?:(?!://)[^\s@])*@)|(?::\d+)?[:;)]?(?:[\s'"]|$))).*@"""
+    r"""://(?!\[[\w:.%]+\]|[\w.-]*(?:[/?#,]|:\d+[/?#,](?!(?:(?!://)[^\s@])*@)|(?::\d+)?[:;)]?(?:[\s'"]|$))).*@"""
 )
 _QUERY = re.compile(r"""(://[^\s?#]*[?#])(?!as-of=[\w:.+-]*(?![\w:.+&#-]))\S*[^\s'",;:)]""")
 

@@ -1,6 +1,6 @@
 /** A password may hold any character, so this reaches to the last @ unless the URL starts with a valid host. */
 const USER_INFO =
-  /:\/\/(?!(?:[\w.-]*|\[[\w:.%]+\])(?:[/?#,]|:\d+[/?#,](?!(?:(?!:\/\/)[^\s@])*@)|(?::\d+)?[:;)]?(?:[\s'"]|$))).*@/g;
+  /:\/\/(?!\[[\w:.%]+\]|[\w.-]*(?:[/?#,]|:\d+[/?#,](?!(?:(?!:\/\/)[^\s@])*@)|(?::\d+)?[:;)]?(?:[\s'"]|$))).*@/g;
 const QUERY = /(:\/\/[^\s?#]*[?#])(?!as-of=[\w:.+-]*(?![\w:.+&#-]))\S*[^\s'",;:)]/g;
 
 /** Hides the user information and the query of every URL in a text. */

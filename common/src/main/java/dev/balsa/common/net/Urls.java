@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 /** Hides the credentials in URLs before they are shown. */
 public final class Urls {
     /** A password may hold any character, so one is assumed unless the URL starts with a valid host. */
-    private static final Pattern USER_INFO = Pattern.compile("://(?!(?:[\\w.-]*+|\\[[\\w:.%]++])"
+    private static final Pattern USER_INFO = Pattern.compile("://(?!\\[[\\w:.%]++]|[\\w.-]*+"
             + "(?:[/?#,]|:\\d++[/?#,](?!(?:(?!://)[^\\s@])*+@)|(?::\\d++)?[:;)]?(?:[\\s'\"]|$)))");
 
     /** Any parameter may be a signature or a key, except for the time of a backup. */
