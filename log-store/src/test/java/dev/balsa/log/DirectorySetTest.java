@@ -49,7 +49,7 @@ class DirectorySetTest {
         String text = new String(disk.content(A.resolve("balsa.properties")), StandardCharsets.UTF_8);
         assertEquals("""
                 # Identity of a Balsa data directory. Written once when it was formatted; never edit or copy it.
-                version=11
+                version=12
                 cluster.id=c1
                 broker.id=4
                 incarnation=00000000-0000-0001-0000-000000000002

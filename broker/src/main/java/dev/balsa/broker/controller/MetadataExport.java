@@ -31,6 +31,7 @@ public final class MetadataExport {
                 configs.remove(TopicOption.FOLLOWER_REPLICATION_THROTTLED_REPLICAS.key());
                 TopicDefinition.Builder definition = backup.addTopicsBuilder()
                         .setName(topic.name())
+                        .setOriginId(topic.originId().toString())
                         .setReplicationFactor(topic.replicationFactor())
                         .putAllConfigs(configs);
                 Optional.ofNullable(topic.mirror()).ifPresent(definition::setMirror);

@@ -65,6 +65,8 @@ final class MirrorControl {
                 .setSource(request.getSource())
                 .putAllCopiedConfigs(canonical)
                 .setSyncedAtMs(request.getSyncedAtMs() == 0 ? link.getSyncedAtMs() : request.getSyncedAtMs())
+                .setOriginId(
+                        request.getOriginId().isEmpty() && topic.isMirror() ? link.getOriginId() : request.getOriginId())
                 .setDivergence(request.hasDivergence() ? request.getDivergence() : link.getDivergence())
                 .addAllFirstCopyEndOffsets(
                         present != null && present.isMirror()
@@ -148,6 +150,7 @@ final class MirrorControl {
                 checkOnePerPartition(topic, "end_offsets", promotion.getEndOffsetsCount());
                 MirrorLink promoted = MirrorLink.newBuilder()
                         .setSource(link.getSource())
+                        .setOriginId(link.getOriginId())
                         .putAllCopiedConfigs(link.getCopiedConfigsMap())
                         .setPromotedAtMs(Math.max(1, command.timeMs()))
                         .addAllPromotedEndOffsets(promotion.getEndOffsetsList())

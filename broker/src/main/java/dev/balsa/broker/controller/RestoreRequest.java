@@ -16,6 +16,7 @@ public sealed interface RestoreRequest {
     /**
      * A topic of a backup.
      *
+     * @param originId that of the topic in the backup
      * @param mayShrink whether a cluster with fewer brokers lowers the replication factor
      * @param defaults the values of the other options in the original cluster
      * @param overrides the options that the operator changes
@@ -26,6 +27,7 @@ public sealed interface RestoreRequest {
     record Topic(
             String name,
             UUID id,
+            UUID originId,
             int replicationFactor,
             boolean mayShrink,
             Map<String, String> configs,

@@ -59,10 +59,20 @@ public final class MetadataRecords {
                 .build();
     }
 
+    /** Creates a topic that may be the copy of another one. */
+    public static MetadataRecord topicCreated(
+            String name, UUID topicId, UUID originId, int replicationFactor, SortedMap<String, String> configs) {
+        MetadataRecord.Builder record = topicCreated(name, topicId, replicationFactor, configs).toBuilder();
+        if (!originId.equals(topicId)) {
+            record.getTopicCreatedBuilder().setOriginId(Ids.toMessage(originId));
+        }
+        return record.build();
+    }
+
     /** Returns the row of a topic in a stored image. */
     public static MetadataRecord storedTopic(TopicImage topic) {
         MetadataRecord.Builder record =
-                topicCreated(topic.name(), topic.id(), topic.replicationFactor(), topic.configs()).toBuilder();
+                topicCreated(topic.name(), topic.id(), topic.originId(), topic.replicationFactor(), topic.configs()).toBuilder();
         Optional.ofNullable(topic.mirror()).ifPresent(record.getTopicCreatedBuilder()::setMirror);
         return record.build();
     }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The metadata of one topic.
  *
  * @param id distinguishes topics that reuse a name
+ * @param originId the id with which the topic was first created, before any restore or mirror copied it
  * @param configs explicitly set options
  * @param partitions indexed by partition number
  * @param mirror null unless the topic is or was a mirror
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record TopicImage(
         String name,
         UUID id,
+        UUID originId,
         int replicationFactor,
         SortedMap<String, String> configs,
         List<PartitionImage> partitions,
@@ -45,7 +47,7 @@ public record TopicImage(
         }
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.add(added);
-        return new TopicImage(name, id, replicationFactor, configs, updated, mirror);
+        return new TopicImage(name, id, originId, replicationFactor, configs, updated, mirror);
     }
 
     /** Whether the topic is a read-only copy of another cluster's topic. False after its promotion. */
@@ -54,7 +56,8 @@ public record TopicImage(
     }
 
     TopicImage withMirror(MirrorLink link) {
-        return new TopicImage(name, id, replicationFactor, configs, partitions, link);
+        UUID origin = link.getOriginId().isEmpty() ? originId : UUID.fromString(link.getOriginId());
+        return new TopicImage(name,  id, origin, replicationFactor, configs, partitions, link);
     }
 
     public boolean isTiered() {
@@ -62,23 +65,24 @@ public record TopicImage(
     }
 
     public TopicImage withConfigs(SortedMap<String, String> newConfigs) {
-        return new TopicImage(name, id, replicationFactor, newConfigs, partitions, mirror);
+        return new TopicImage(name, id, originId, replicationFactor, newConfigs, partitions, mirror);
     }
 
     TopicImage withReplicationFactor(int factor) {
-        return new TopicImage(name, id, factor, configs, partitions, mirror);
+        return new TopicImage(name, id, originId, factor, configs, partitions, mirror);
     }
 
     TopicImage withChanged(PartitionImage changed) {
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.set(changed.partition(), changed);
-        return new TopicImage(name, id, replicationFactor, configs, updated, mirror);
+        return new TopicImage(name, id, originId, replicationFactor, configs, updated, mirror);
     }
 
     public static TopicImage of(TopicCreated message, List<PartitionImage> partitions) {
         return new TopicImage(
                 message.getName(),
                 Ids.uuid(message.getTopicId()),
+                Ids.uuid(message.hasOriginId() ? message.getOriginId() : message.getTopicId()),
                 message.getReplicationFactor(),
                 new TreeMap<>(message.getConfigsMap()),
                 partitions,

@@ -53,6 +53,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates, lists and promotes mirror topics, and takes their reports; see {@code mirror.proto}. Thread-safe. */
 public final class MirrorApi {
+    private static final Pattern ORIGIN_ID = Pattern.compile("([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?");
     private static final Pattern SOURCE_ID = Pattern.compile("\\p{Print}{1,128}");
     private static final Pattern DIVERGENCE = Pattern.compile("\\p{Print}{0,500}");
     private static final int PAGE_BYTES = 1 << 20;
@@ -125,6 +126,9 @@ public final class MirrorApi {
         if (!Stream.of(source.getClusterId(), source.getTopicId()).allMatch(SOURCE_ID.asMatchPredicate())) {
             throw FailureException.invalid(
                     "the source is invalid; set its cluster_id and topic_id to 1 to 128 printable ASCII characters");
+        }
+        if (!ORIGIN_ID.matcher(request.getOriginId()).matches()) {
+            throw FailureException.invalid("the origin_id is invalid; use a UUID in lower case, or omit it");
         }
         if (!DIVERGENCE.matcher(request.getDivergence()).matches()) {
             throw FailureException.invalid("the divergence is invalid; use up to 500 printable ASCII characters");

@@ -36,7 +36,7 @@ import java.util.zip.CRC32C;
  * and read from either.
  */
 public final class StoredObjects {
-    public static final int MANIFEST_VERSION = 5;
+    public static final int MANIFEST_VERSION = 6;
 
     /** The largest object that is written from memory or read into it. */
     public static final int MAX_BYTES = 256 << 20;

@@ -656,6 +656,7 @@ class CommandEvaluatorTest {
         var topic = new RestoreRequest.Topic(
                 "copy",
                 nextId(),
+                /* originId= */ new UUID(6, 6),
                 5,
                 /* mayShrink= */ true,
                 Map.of("min.insync.replicas", "3"),

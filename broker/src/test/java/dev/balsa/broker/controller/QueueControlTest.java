@@ -149,6 +149,7 @@ class QueueControlTest {
         var topic = new RestoreRequest.Topic(
                 name,
                 new UUID(7, 7),
+                /* originId= */ new UUID(6, 6),
                 1,
                 false,
                 Map.of(MARK, "true"),

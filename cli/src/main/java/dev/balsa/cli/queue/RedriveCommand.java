@@ -38,9 +38,17 @@ final class RedriveCommand extends AdminCommand {
             throw new CommandFailure(ExitCode.USAGE, "--max-records must be at least 1", "balsa queue redrive --help");
         }
         var result = admin().queues().redrive(group, maxRecords, overwrite, this::report);
-        String skipped =
-                result.skipped() == 0 ? "" : "; skipped " + result.skipped() + " that are not dead letters of " + group;
-        terminal.result(result, summary(result.redriven()) + skipped);
+        long others = result.skipped() - result.unverified() - result.fromDeletedTopics();
+        terminal.result(
+                result,
+                summary(result.redriven())
+                        + skipped(result.unverified(), "as unverified (written by a client, or mirrored from Kafka)")
+                        + skipped(result.fromDeletedTopics(), "whose topic was deleted and created again")
+                        + skipped(others, "that are not dead letters of " + group));
+    }
+
+    private static String skipped(long count, String cause) {
+        return count == 0 ? "" : "; skipped " + count + " " + cause;
     }
 
     private void report(long count) {

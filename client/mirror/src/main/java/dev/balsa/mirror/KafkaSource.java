@@ -1,5 +1,6 @@
 package dev.balsa.mirror;
 
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.ClientQuotaEntry;
 import java.time.Duration;
@@ -63,6 +64,8 @@ public final class KafkaSource implements Source, AutoCloseable {
     private Admin admin() {
         if (admin == null) {
             Map<String, Object> own = new HashMap<>(options);
+            // Balsa reports the origin ids of its topics to no other client.
+            own.put("client.id", DeadLetterOrigin.MIRROR_CLIENT_ID);
             if (!own.containsKey("request.timeout.ms") && !own.containsKey("default.api.timeout.ms")) {
                 own.putAll(Map.of("request.timeout.ms", TIMEOUT_MS * 2 / 3, "default.api.timeout.ms", TIMEOUT_MS));
             }

@@ -253,7 +253,7 @@ final class LogComparison {
     private static long buffer(Scan scan, Chunk chunk) {
         long bytes = RECORD_OVERHEAD_BYTES;
         scan.readOffset = Math.min(chunk.nextOffset(), scan.endOffset);
-        for (SourceRecord each : chunk.records()) {
+        for (SourceRecord each : scan.partition.topic().asCopied(chunk).records()) {
             bytes += RECORD_OVERHEAD_BYTES + BatchEncoder.payloadBytes(each.record());
             if (each.record().offset() < scan.endOffset) {
                 scan.buffered.add(each);

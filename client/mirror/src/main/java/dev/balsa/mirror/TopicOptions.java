@@ -1,5 +1,6 @@
 package dev.balsa.mirror;
 
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.mirror.Source.Option;
 import java.math.BigDecimal;
 import java.util.Comparator;
@@ -39,6 +40,12 @@ final class TopicOptions {
     record Choice(Map<String, String> accepted, Map<String, String> rejected) {}
 
     private TopicOptions() {}
+
+    /** Returns the origin id that a Balsa source reports, or an empty string. No user can set a built-in default. */
+    static String originId(Map<String, Option> source) {
+        Option option = source.get(DeadLetterOrigin.ID_OPTION);
+        return option != null && option.isDefault() ? option.value() : "";
+    }
 
     /** Returns whether a rejection of the option changes what the topic keeps or accepts. */
     static boolean isEssential(String name) {

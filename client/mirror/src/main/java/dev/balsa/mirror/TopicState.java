@@ -1,5 +1,9 @@
 package dev.balsa.mirror;
 
+import dev.balsa.mirror.Source.SourceRecord;
+import dev.balsa.mirror.Source.Chunk;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.mirror.Source.Option;
 import dev.balsa.mirror.Source.Topic;
 import dev.balsa.proto.v1.MirrorTopic;
@@ -74,6 +78,37 @@ final class TopicState {
 
     String sourceClusterId() {
         return mirror.getLink().getSource().getClusterId();
+    }
+
+    /**
+     * Returns the source's records as the copy stores them. Unless the source is Balsa, any of its clients may have
+     * written a {@link DeadLetterOrigin}.
+     */
+    Chunk asCopied(Chunk chunk) {
+        return mirror.getLink().getOriginId().isEmpty()
+                ? new Chunk(
+                        chunk.records().stream().map(TopicState::withClientOrigin).toList(),
+                        chunk.nextOffset(),
+                        chunk.epoch())
+                : chunk;
+    }
+
+    private static SourceRecord withClientOrigin(SourceRecord source) {
+        BatchRecord record = source.record();
+        if (record.headers().isEmpty() || record.headers().stream().noneMatch(TopicState::isOrigin)) {
+            return source;
+        }
+        List<BatchRecord.Header> headers = record.headers().stream()
+                .map(header ->
+                        isOrigin(header) ? new BatchRecord.Header(DeadLetterOrigin.CLIENT_HEADER, header.value()) : header)
+                .toList();
+        return new SourceRecord(
+                new BatchRecord(record.offset(), record.timestampMs(), record.key(), record.value(), headers),
+                source.hasLogAppendTime());
+    }
+
+    private static boolean isOrigin(BatchRecord.Header header) {
+        return header.key().equals(DeadLetterOrigin.HEADER);
     }
 
     List<PartitionState> partitions() {

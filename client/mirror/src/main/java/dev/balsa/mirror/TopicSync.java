@@ -236,6 +236,7 @@ final class TopicSync {
                 .setTopic(name)
                 .setTopicId(before.getTopicId())
                 .setSource(MirrorSource.newBuilder().setClusterId(clusterId).setTopicId(source.id()))
+                .setOriginId(TopicOptions.originId(sourceOptions))
                 .setPartitions(source.partitions())
                 .setReplicationFactor(context.settings().writes().replicationFactor())
                 .setSyncedAtMs(known == null ? context.tasks().wallMs() : syncedAtToStore(known))
@@ -253,7 +254,9 @@ final class TopicSync {
                 || (choice.accepted().equals(copied)
                         && before.getConfigsMap().keySet().containsAll(copied.keySet()));
         MirrorTopic after = before;
-        if (!hasOptions || source.partitions() > before.getPartitions() || request.getSyncedAtMs() != 0) {
+        boolean hasOrigin = request.getOriginId().isEmpty()
+                || request.getOriginId().equals(before.getLink().getOriginId());
+        if (!hasOptions || !hasOrigin || source.partitions() > before.getPartitions() || request.getSyncedAtMs() != 0) {
             after = put(request, choice.accepted(), validateOnly);
         }
         TopicState topic =

@@ -28,8 +28,14 @@ public final class QueueAdmin {
         LATEST
     }
 
-    /** @param skipped records of the dead-letter topic that are not dead letters of the group; they stay there */
-    public record Redrive(long redriven, long skipped) {}
+    /**
+     * The numbers of records that a redrive has read from the dead-letter topic.
+     *
+     * @param skipped all that were not sent back, including those that do not name the group
+     * @param unverified those of the skipped that name the group, but that no Balsa broker has written
+     * @param fromDeletedTopics those of the skipped whose topic was deleted and created again
+     */
+    public record Redrive(long redriven, long skipped, long unverified, long fromDeletedTopics) {}
 
     private final BrokerCalls calls;
 
@@ -145,18 +151,22 @@ public final class QueueAdmin {
         var request = RedriveQueueRequest.newBuilder().setGroup(group).setOverwrite(overwrite);
         long total = 0;
         long skipped = 0;
+        long unverified = 0;
+        long fromDeletedTopics = 0;
         while (total < maxRecords) {
             request.setMaxRecords((int) Math.min(REDRIVE_PAGE_RECORDS, maxRecords - total));
             var page = calls.call(QueueServiceGrpc.getRedriveQueueMethod(), request.build());
             total += page.getRedriven();
             skipped += page.getSkipped();
+            unverified += page.getUnverified();
+            fromDeletedTopics += page.getFromDeletedTopics();
             onProgress.accept(total);
             if (page.getNextPageToken().isEmpty()) {
                 break;
             }
             request.setPageToken(page.getNextPageToken());
         }
-        return new Redrive(total, skipped);
+        return new Redrive(total, skipped, unverified, fromDeletedTopics);
     }
 
     private static QueueDescription description(dev.balsa.proto.v1.Queue queue) {

@@ -1,5 +1,7 @@
 package dev.balsa.common.record;
 
+import java.io.OutputStream;
+import java.io.IOException;
 import dev.balsa.common.record.BatchRecord.Header;
 import dev.balsa.common.record.InvalidBatchException.Problem;
 import java.nio.ByteBuffer;
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordReader implements AutoCloseable {
     private static final int MAX_VARINT_BYTES = 5;
+    private static final byte[] BROKER_ORIGIN = DeadLetterOrigin.HEADER.getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] CLIENT_ORIGIN = DeadLetterOrigin.CLIENT_HEADER.getBytes(StandardCharsets.US_ASCII);
 
     private final RecordBatch batch;
     private final @Nullable PayloadStream stream;
@@ -27,6 +31,8 @@ public final class RecordReader implements AutoCloseable {
     private int lastSizeBytes;
     private int lastHeaderCount;
     private boolean lastHasKey;
+    private boolean hasSkippedOrigin;
+    private @Nullable ByteBuffer lastOrigin;
 
     RecordReader(RecordBatch batch, ByteBuffer payload) throws InvalidBatchException {
         this.batch = batch;
@@ -80,7 +86,7 @@ public final class RecordReader implements AutoCloseable {
         if (lastOffset() >= minOffset) {
             return readRest(timestampMs);
         }
-        skipRest();
+        skipRest(/* renamesOrigin= */ false);
         return null;
     }
 
@@ -102,21 +108,68 @@ public final class RecordReader implements AutoCloseable {
         begin();
         long timestampMs = readTimestampMs();
         readOffsetDelta();
-        skipRest();
+        skipRest(/* renamesOrigin= */ false);
         return timestampMs;
     }
 
-    private void skipRest() throws InvalidBatchException {
+    /**
+     * Writes the next record to {@code out}, with {@link DeadLetterOrigin#CLIENT_HEADER} as the name of each {@link
+     * DeadLetterOrigin#HEADER}. Needs a reader of a {@link PayloadStream}.
+     */
+    public void copyWithClientOrigin(OutputStream out) throws InvalidBatchException, IOException {
+        if (stream == null) {
+            throw new IllegalStateException("the batch's own bytes must not be modified");
+        }
+        begin();
+        readTimestampMs();
+        readOffsetDelta();
+        skipRest(/* renamesOrigin= */ true);
+        byte[] length = new byte[MAX_VARINT_BYTES];
+        out.write(length, 0, Varints.put(length, 0, lastSizeBytes));
+        out.write(payload.array(), payload.position() - lastSizeBytes, lastSizeBytes);
+    }
+
+    private void skipRest(boolean renamesOrigin) throws InvalidBatchException {
         int keyBytes = readLength();
         lastHasKey = keyBytes >= 0;
         skipBytes(keyBytes);
         skipBytes(readLength());
         int count = readHeaderCount();
+        lastOrigin = null;
         for (int i = 0; i < count; i++) {
-            skipBytes(readHeaderKeyLength());
-            skipBytes(readLength());
+            int nameBytes = readHeaderKeyLength();
+            if (nameBytes == BROKER_ORIGIN.length && isAtOrigin()) {
+                if (renamesOrigin) {
+                    payload.put(payload.position(), CLIENT_ORIGIN);
+                }
+                skipBytes(nameBytes);
+                hasSkippedOrigin = true;
+                lastOrigin = readBytes();
+            } else {
+                skipBytes(nameBytes);
+                skipBytes(readLength());
+            }
         }
         finish();
+    }
+
+    private boolean isAtOrigin() {
+        for (int i = 0; i < BROKER_ORIGIN.length; i++) {
+            if (payload.get(payload.position() + i) != BROKER_ORIGIN[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether any record that was skipped has a {@link DeadLetterOrigin#HEADER}. */
+    public boolean hasSkippedOrigin() {
+        return hasSkippedOrigin;
+    }
+
+    /** The value of the last {@link DeadLetterOrigin#HEADER} of the record that was last skipped, or null. */
+    public @Nullable ByteBuffer lastOrigin() {
+        return lastOrigin;
     }
 
     /** Whether the record that was last read or skipped has a key. */

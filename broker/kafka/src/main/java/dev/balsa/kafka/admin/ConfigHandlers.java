@@ -1,5 +1,8 @@
 package dev.balsa.kafka.admin;
 
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.kafka.protocol.ApiHandler;
@@ -136,10 +139,30 @@ public final class ConfigHandlers {
                 options.add(converted.computeIfAbsent(entry, this::toKafka));
             }
         }
+        // Tools that copy all options of a topic would fail on one that cannot be set, so only a mirror sees it.
+        if (resource.resourceType() == ConfigResource.Type.TOPIC.id()
+                && keys.isEmpty()
+                && request.clientId().equals(DeadLetterOrigin.MIRROR_CLIENT_ID)) {
+            options.add(converted.computeIfAbsent(originId(resource.resourceName()), this::toKafka));
+        }
         request.memory()
                 .reserveListing((long) REFERENCE_BYTES * options.size()
                         + (long) OPTION_BYTES * (converted.size() - convertedBefore));
         return options;
+    }
+
+    private OptionEntry originId(String name) throws FailureException {
+        TopicImage topic = request.cluster().topic(name);
+        if (topic == null) {
+            throw Failures.unknownTopic(name).toException();
+        }
+        return OptionEntry.newBuilder()
+                .setName(DeadLetterOrigin.ID_OPTION)
+                .setValue(topic.originId().toString())
+                .setType(ConfigType.STRING.name())
+                .setSource(OptionSource.OPTION_SOURCE_DEFAULT)
+                .setReadOnly(true)
+                .build();
     }
 
     private DescribeConfigsResourceResult toKafka(OptionEntry entry) {

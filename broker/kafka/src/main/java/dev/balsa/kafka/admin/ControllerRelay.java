@@ -1,5 +1,6 @@
 package dev.balsa.kafka.admin;
 
+import java.nio.charset.StandardCharsets;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
@@ -24,7 +25,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 
 /**
  * Serves a request on the active controller, which need not have a Kafka listener. A relayed request is its API key,
- * version and body. The reply is the response body.
+ * version, client id and body. The reply is the response body.
  */
 public final class ControllerRelay {
     public static final String PROTOCOL = "kafka";
@@ -73,9 +74,12 @@ public final class ControllerRelay {
             return Futures.attempt(local);
         }
         byte[] encoded = encode(body, request.version());
-        byte[] payload = ByteBuffer.allocate(2 * Short.BYTES + encoded.length)
+        byte[] clientId = request.clientId().getBytes(StandardCharsets.UTF_8);
+        byte[] payload = ByteBuffer.allocate(2 * Short.BYTES + Integer.BYTES + clientId.length + encoded.length)
                 .putShort(body.apiKey())
                 .putShort(request.version())
+                .putInt(clientId.length)
+                .put(clientId)
                 .put(encoded)
                 .array();
         return api.relay()
@@ -99,8 +103,9 @@ public final class ControllerRelay {
                     ErrorReason.UNSUPPORTED_VERSION,
                     "the active controller does not support this request; upgrade all brokers");
         }
+        String clientId = reader.readString(reader.readInt());
         AbstractRequest request = AbstractRequest.parseRequest(handler.key(), version, reader).request;
-        return handler.start(new Relayed(api, context, version), request.data())
+        return handler.start(new Relayed(api, context, version, clientId), request.data())
                 .handle((response, thrown) -> encode(
                         thrown == null
                                 ? response
@@ -116,12 +121,7 @@ public final class ControllerRelay {
         return bytes.array();
     }
 
-    private record Relayed(BrokerApi api, RequestContext context, short version) implements KafkaRequest {
-        @Override
-        public String clientId() {
-            return "";
-        }
-
+    private record Relayed(BrokerApi api, RequestContext context, short version, String clientId) implements KafkaRequest {
         @Override
         public Optional<KafkaConnection> connection() {
             return Optional.empty();

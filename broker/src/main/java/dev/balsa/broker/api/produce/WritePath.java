@@ -198,6 +198,7 @@ final class WritePath {
                             shared.validation()
                                     .prepare(
                                             write,
+                                            access,
                                             meter,
                                             shared.budget(),
                                             admission,

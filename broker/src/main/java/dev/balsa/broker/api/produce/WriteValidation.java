@@ -89,6 +89,7 @@ public final class WriteValidation {
     /** Obtains the batch and charges it to the quota, which thus happens only at the partition's leader. */
     Prepared prepare(
             ProduceApi.Write write,
+            Access access,
             Quotas.Meter meter,
             ByteBudget budget,
             CallerAdmission admission,
@@ -109,9 +110,10 @@ public final class WriteValidation {
                     ? ofTopic.forMirror(BatchValidator.parse(bytes).recordCount())
                     : ofTopic;
             RecordBatch batch = BatchValidator.parse(bytes, policy);
+            BatchValidator.OriginCheck origins = policy.isMirrored() ? topic -> requireWritable(access, topic) : null;
             if (!BatchValidator.isExpensive(batch, policy)) {
                 return accepted(
-                        validator.validate(batch, policy),
+                        validator.validate(batch, policy, origins),
                         write,
                         admission,
                         replica,
@@ -122,7 +124,7 @@ public final class WriteValidation {
             return new Prepared(
                     true,
                     (pipeline, done) -> validateOnPool(
-                                    batch, budget, policy, write, admission, replica, acks, deadlineNanos, registration)
+                                    batch, budget, policy, origins, write, admission, replica, acks, deadlineNanos, registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -130,10 +132,21 @@ public final class WriteValidation {
         }
     }
 
+    /** A redrive sends a mirrored dead letter to its topic, so the mirror must be allowed to write there itself. */
+    private static void requireWritable(Access access, String topic) throws FailureException {
+        Failure denial = access.denial(AclOperation.WRITE, Resource.topic(topic));
+        if (denial != null) {
+            throw new FailureException(
+                    denial.reason(),
+                    "the batch has dead letters that a redrive would write to topic " + topic + ": " + denial.message());
+        }
+    }
+
     private Prepared validateOnPool(
             RecordBatch batch,
             ByteBudget budget,
             ProducePolicy policy,
+            BatchValidator.@Nullable OriginCheck origins,
             ProduceApi.Write write,
             CallerAdmission admission,
             PartitionReplica replica,
@@ -148,7 +161,7 @@ public final class WriteValidation {
                     deadlineNanos);
         }
         try {
-            CheckedBatch checked = validator.validate(batch, policy);
+            CheckedBatch checked = validator.validate(batch, policy, origins);
             Prepared accepted = accepted(checked, write, admission, replica, acks, deadlineNanos, registration);
             return checked.sizeBytes() > 2 * batch.sizeBytes()
                     ? chargeGrowth(accepted, budget, checked.sizeBytes() - batch.sizeBytes())

@@ -131,6 +131,7 @@ record RestorePlan(
         return new RestoreRequest.Topic(
                 name,
                 UUID.nameUUIDFromBytes((job.getTopicIdSeed() + stored.getTopicId()).getBytes(StandardCharsets.UTF_8)),
+                UUID.fromString(definition.getOriginId()),
                 keepsFactor ? definition.getReplicationFactor() : request.getReplicationFactor(),
                 keepsFactor,
                 configs,

@@ -1,5 +1,9 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.common.compression.CompressionLevels;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
@@ -19,7 +23,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Validates client batches down to each record, so that every acknowledged batch is readable. Compressed records are
- * streamed through a window. The header is corrected, and the codec changed if the topic names another. Thread-safe.
+ * streamed through a window. The header is corrected, and the codec changed if the topic names another. A client's
+ * {@link DeadLetterOrigin} is renamed, so that no redrive trusts it. Thread-safe.
  */
 public final class BatchValidator {
     /** Bounds the objects that a reader creates for one record. */
@@ -27,7 +32,12 @@ public final class BatchValidator {
 
     private static final byte[] NO_WINDOW = {};
 
-    private record Scan(long maxTimestampMs, int recordBytes) {}
+    /** Decides whether a writer that is not an ordinary client may store the dead letters of a topic. */
+    public interface OriginCheck {
+        void require(String topic) throws FailureException;
+    }
+
+    private record Scan(long maxTimestampMs, int recordBytes, boolean renamesOrigin) {}
 
     private final WallClock clock;
     private final Decompressor decompressor = new Decompressor();
@@ -72,6 +82,16 @@ public final class BatchValidator {
      * @throws FailureException as {@link #parse}, or {@code INVALID_TIMESTAMP}
      */
     public CheckedBatch validate(RecordBatch received, ProducePolicy policy) throws FailureException {
+        return validate(received, policy, null);
+    }
+
+    /**
+     * Like {@link #validate(RecordBatch, ProducePolicy)}, for any writer.
+     *
+     * @param origins null for an ordinary client. Otherwise each {@link DeadLetterOrigin} must pass it, and is kept.
+     */
+    public CheckedBatch validate(RecordBatch received, ProducePolicy policy, @Nullable OriginCheck origins)
+            throws FailureException {
         try {
             received.verifyChecksum();
             if (policy.isMirrored()) {
@@ -87,7 +107,7 @@ public final class BatchValidator {
             RecordBatch batch = received.hasLogAppendTime() != keepsAppendTime || received.hasUnusedAttributes()
                     ? withTimestamp(received, keepsAppendTime, received.maxTimestampMs())
                     : received;
-            Scan scan = scanRecords(batch, policy);
+            Scan scan = scanRecords(batch, policy, origins);
             long maxTimestampMs = keepsAppendTime ? batch.maxTimestampMs() : scan.maxTimestampMs();
             // Time lookups rely on this field, and kafkajs 2.2.4 writes it too low if only some records have a
             // timestamp.
@@ -95,7 +115,10 @@ public final class BatchValidator {
                 batch = withTimestamp(batch, keepsAppendTime, maxTimestampMs);
             }
             Recompressor compression = policy.compression();
-            if (compression != null && compression.codec() != batch.compressionType()) {
+            if (compression == null && scan.renamesOrigin()) {
+                compression = new Recompressor(batch.compressionType(), CompressionLevels.DEFAULT);
+            }
+            if (compression != null && (scan.renamesOrigin() || compression.codec() != batch.compressionType())) {
                 batch = recompress(batch, scan, compression, policy.batchLimit());
             }
             return new CheckedBatch(
@@ -118,16 +141,18 @@ public final class BatchValidator {
     private RecordBatch recompress(RecordBatch batch, Scan scan, Recompressor compression, BatchLimit limit)
             throws InvalidBatchException, FailureException {
         byte[] window = takeWindow();
-        Recompressor.Result result = compression.recompress(batch, scan.recordBytes(), limit.maxBytes(), window);
+        Recompressor.Result result = compression.recompress(batch, scan.renamesOrigin(), scan.recordBytes(), limit.maxBytes(), window);
         windows.add(window);
         if (result.batch() == null) {
-            throw limit.exceededBy("with the topic's compression.type, ", result.sizeBytes())
-                    .toException();
+            String cause = scan.renamesOrigin()
+                    ? "compressed again to rename its header " + DeadLetterOrigin.HEADER + ", "
+                    : "with the topic's compression.type, ";
+            throw limit.exceededBy(cause, result.sizeBytes()).toException();
         }
         return result.batch();
     }
 
-    private Scan scanRecords(RecordBatch batch, ProducePolicy policy) throws FailureException {
+    private Scan scanRecords(RecordBatch batch, ProducePolicy policy, @Nullable OriginCheck origins) throws FailureException {
         byte[] window = batch.isCompressed() ? takeWindow() : NO_WINDOW;
         RecordRules rules = new RecordRules(policy, batch.isCompressed(), clock.millis());
         int index = 0;
@@ -138,6 +163,12 @@ public final class BatchValidator {
             for (; reader.hasNext(); index++) {
                 long timestampMs = reader.skip();
                 rules.check(index, reader, timestampMs);
+                if (origins != null) {
+                    Optional<DeadLetterOrigin> origin = DeadLetterOrigin.parse(reader.lastOrigin());
+                    if (origin.isPresent()) {
+                        origins.require(origin.get().topic());
+                    }
+                }
                 largestMs = Math.max(largestMs, timestampMs);
                 recordBytes += reader.lastSizeBytes();
             }
@@ -146,7 +177,7 @@ public final class BatchValidator {
             if (policy.isMirrored() && index > 0 && reader.lastOffset() != batch.lastOffset()) {
                 throw invalid("the batch ends in a gap; send those offsets as a batch without records");
             }
-            return new Scan(largestMs, recordBytes);
+            return new Scan(largestMs, recordBytes, origins == null && reader.hasSkippedOrigin());
         } catch (InvalidBatchException e) {
             throw e.problem() == InvalidBatchException.Problem.RECORD ? malformed(index, e) : toFailure(e);
         } finally {

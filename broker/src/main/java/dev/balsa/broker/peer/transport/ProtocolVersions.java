@@ -6,7 +6,7 @@ import java.util.OptionalInt;
 
 /** The peer protocol versions that a broker supports, both bounds inclusive. */
 public record ProtocolVersions(int min, int max) {
-    public static final ProtocolVersions SUPPORTED = new ProtocolVersions(10, 10);
+    public static final ProtocolVersions SUPPORTED = new ProtocolVersions(11, 11);
 
     static ProtocolVersions of(PeerHello hello) {
         return new ProtocolVersions(hello.getProtocolVersion(), hello.getMaxProtocolVersion());

@@ -191,7 +191,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
                 PartitionReplica replica = shared.router().localLeader(target);
                 ProducePolicy policy = forDeadLetters(replica.producePolicy(), allowanceBytes);
                 int sizeBytes = batch.remaining();
-                CheckedBatch checked = validator.validate(BatchValidator.parse(batch, policy), policy);
+                // A broker has replaced the origins that the records had.
+                CheckedBatch checked = validator.validate(BatchValidator.parse(batch, policy), policy, _ -> {});
                 meter.charge(sizeBytes);
                 replica.produce(new ProduceWrite(
                         checked,

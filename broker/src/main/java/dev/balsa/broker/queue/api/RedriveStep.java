@@ -1,5 +1,6 @@
 package dev.balsa.broker.queue.api;
 
+import dev.balsa.common.record.DeadLetterOrigin;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
@@ -59,11 +60,11 @@ final class RedriveStep {
 
     /** Completes with whether any dead letter was finished. */
     CompletableFuture<Boolean> run(List<Delivery> deadLetters, long endOffset, RedriveApi.Producer producer) {
-        // Stale metadata must not make a dead letter look forged.
+        // Stale metadata must not make a dead letter look like that of a deleted topic.
         return shared.resolver()
                 .catchUp()
                 .thenComposeAsync(
-                        image -> Futures.attempt(() -> produce(byOrigin(image, deadLetters, endOffset), producer)),
+                        image -> Futures.attempt(() -> produce(image, byOrigin(image, deadLetters, endOffset), producer)),
                         shared.encoding().forConnectionOf(context.memory()))
                 .exceptionally(thrown -> {
                     failure = Futures.failure(thrown);
@@ -81,17 +82,25 @@ final class RedriveStep {
             if (deadLetter.getRecord().getOffset() >= endOffset) {
                 break;
             }
-            String name = DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.TOPIC);
-            String partition = DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.PARTITION);
-            if (!DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.GROUP)
-                            .equals(route.group())
-                    || !mayBeSource(name)
-                    || !partition.matches("[0-9]{1,9}")) {
-                finishedReceipts.add(deadLetter.getReceipt());
-                counts.setSkipped(counts.getSkipped() + 1);
+            Record record = deadLetter.getRecord();
+            if (!DeadLetterHeaders.value(record, DeadLetterHeaders.GROUP).equals(route.group())) {
+                skip(deadLetter);
                 continue;
             }
+            DeadLetterOrigin source = DeadLetterHeaders.origin(record).orElse(null);
+            String partition = DeadLetterHeaders.value(record, DeadLetterHeaders.PARTITION);
+            if (source == null || !partition.matches("[0-9]{1,9}")) {
+                counts.setUnverified(counts.getUnverified() + 1);
+                skip(deadLetter);
+                continue;
+            }
+            String name = source.topic();
             TopicImage topic = image.topic(name);
+            if (topic != null && !topic.originId().equals(source.originId())) {
+                counts.setFromDeletedTopics(counts.getFromDeletedTopics() + 1);
+                skip(deadLetter);
+                continue;
+            }
             Failure obstacle = obstacle(image, name, topic);
             if (obstacle != null) {
                 // The error suggests a reset, so the earlier dead letters must be sent first.
@@ -100,7 +109,7 @@ final class RedriveStep {
                 }
                 break;
             }
-            // The topic may have been created again with fewer partitions.
+            // The topic may have been restored from a backup with fewer partitions.
             var origin = new PartitionId(
                     name,
                     Integer.parseInt(partition)
@@ -111,10 +120,10 @@ final class RedriveStep {
     }
 
     private @Nullable Failure obstacle(MetadataImage image, String name, @Nullable TopicImage topic) {
-        // Producers can forge the headers, so the target must be one of the group's queues.
         if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
             return Failures.invalid(
-                    "the group has no queue on topic " + name + "; if they belong there, run `balsa queue create`");
+                    topic == null ? "their topic " + name + " does not exist; restore it under that name"
+ : "the group has no queue on topic " + name + "; if they belong there, run `balsa queue create`");
         }
         RaftGroupId first = topic.partitions().getFirst().group();
         if (!mayOverwrite && shared.producePolicies().apply(first).cleanup().compacts()) {
@@ -126,16 +135,12 @@ final class RedriveStep {
         return null;
     }
 
-    private boolean mayBeSource(String topic) {
-        try {
-            TopicName.checkForUsers(topic);
-            return !topic.equals(route.topic());
-        } catch (FailureException e) {
-            return false;
-        }
+    private void skip(Delivery deadLetter) {
+        finishedReceipts.add(deadLetter.getReceipt());
+        counts.setSkipped(counts.getSkipped() + 1);
     }
 
-    private CompletableFuture<Void> produce(Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
+    private CompletableFuture<Void> produce(MetadataImage image, Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
             throws FailureException {
         if (origins.isEmpty()) {
             return CompletableFuture.allOf();
@@ -144,11 +149,14 @@ final class RedriveStep {
         List<List<Delivery>> batches = new ArrayList<>();
         for (var origin : origins.entrySet()) {
             RecordBatcher batcher = shared.batcher(origin.getKey());
+            // The topic may be created again while the write is on its way.
+            String topicId = Objects.requireNonNull(image.topic(origin.getKey().topic())).id().toString();
             for (List<Delivery> batch :
                     batcher.divide(origin.getValue(), deadLetter -> RecordBatcher.maxBytes(original(deadLetter)))) {
                 batches.add(batch);
                 request.addWritesBuilder()
                         .setTarget(CommonMessages.target(origin.getKey()))
+.setTopicId(topicId)
                         .setEncodedBatch(UnsafeByteOperations.unsafeWrap(batcher.encode(
                                 batch.stream().map(RedriveStep::original).toList())));
             }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.queue.leader;
 
+import java.util.UUID;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
@@ -13,6 +14,7 @@ import java.util.BitSet;
  * A record to copy to a dead-letter topic. It belongs to no open or aborted transaction.
  *
  * @param topic the dead-letter topic
+ * @param originId that of the source's topic
  * @param batch holds the record at {@code offset}
  * @param cause never empty
  */
@@ -20,6 +22,7 @@ public record DeadLetter(
         String topic,
         String group,
         PartitionId source,
+        UUID originId,
         IndexedBatch batch,
         long offset,
         int deliveryCount,

@@ -191,6 +191,7 @@ final class DeadLetterPath {
                 policy.deadLetterTopic(),
                 policy.group(),
                 host.partition(),
+                policy.originId(),
                 span.index(),
                 range.firstOffset(),
                 range.deliveryCount(),

@@ -1,5 +1,6 @@
 package dev.balsa.broker.queue.leader;
 
+import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;
@@ -45,9 +46,11 @@ public final class MetadataQueuePolicies implements QueuePolicies {
             latest = cache;
         }
         QueueOptions options = cache.options().computeIfAbsent(queue.id(), _ -> QueueOptions.of(image, queue));
+        TopicImage topic = image.topic(queue.topicId());
         return new QueuePolicy(
                 queue.id(),
                 queue.group(),
+ topic == null ? queue.topicId() : topic.originId(),
                 queue.startOffset(partition),
                 options.isKeyOrdered(),
                 options.readsCommitted() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED,

@@ -1,11 +1,13 @@
 package dev.balsa.broker.queue.leader;
 
+import java.util.UUID;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.common.net.Backoff;
 
 /**
  * What the metadata says about a queue in one partition.
  *
+ * @param originId that of the queue's topic
  * @param startOffset where the queue starts if the partition has no state for it
  * @param deliveryLimit {@link Integer#MAX_VALUE} for none
  * @param maxLocks the most records that may be locked at once
@@ -15,6 +17,7 @@ import dev.balsa.common.net.Backoff;
 public record QueuePolicy(
         long queueId,
         String group,
+        UUID originId,
         long startOffset,
         boolean isKeyOrdered,
         Isolation isolation,

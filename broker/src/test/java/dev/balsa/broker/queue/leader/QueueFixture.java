@@ -19,6 +19,7 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.common.record.RecordReader;
 import dev.balsa.testing.Copy;
+import java.util.UUID;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -35,6 +36,7 @@ final class QueueFixture {
     static final QueuePolicy UNORDERED = new QueuePolicy(
             ID,
             "workers",
+            /* originId= */ new UUID(6, 6),
             /* startOffset= */ 0,
             /* isKeyOrdered= */ false,
             Isolation.READ_COMMITTED,

@@ -84,14 +84,23 @@ function redriveForm(group, signal, close) {
   const run = () =>
     redriving.run(async () => {
       let pageToken = '';
+      let unverified = 0;
+      let fromDeletedTopics = 0;
       sent = 0;
       do {
         const page = await change('QueueService/RedriveQueue', { group, pageToken });
         sent += page.redriven;
+        unverified += page.unverified;
+        fromDeletedTopics += page.fromDeletedTopics;
         pageToken = page.nextPageToken;
         redraw();
       } while (pageToken && !signal.aborted);
-      return `Sent back ${plural(sent, 'dead letter')}.`;
+      const skipped = (records, cause) => (records ? ` Skipped ${count(records)} ${cause}.` : '');
+      return (
+        `Sent back ${plural(sent, 'dead letter')}.` +
+        skipped(unverified, 'as unverified (written by a client, or mirrored from Kafka)') +
+        skipped(fromDeletedTopics, 'whose topic was deleted and created again')
+      );
     });
   return () =>
     card(
