@@ -1,5 +1,12 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.proto.v1.MirrorServiceGrpc;
+import dev.balsa.common.record.RecordBatchBuilder;
+import dev.balsa.common.record.ProducerStamp;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import java.util.UUID;
+import dev.balsa.common.record.DeadLetterOrigin;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.BROKERS;
 import static dev.balsa.broker.server.AuthorizedCluster.eventually;
@@ -68,23 +75,49 @@ class QueueDeliveryTest {
 
     @Test
     void redriveKeepsTheDeadLettersThatItsCallerMayNotWrite() {
-        createQueue("forged");
-        cluster.admin().createTopic(new NewTopic("forged-dead", 1, 0));
+        createQueue("denied");
+        cluster.admin().createTopic(new NewTopic("denied-dead", 1, 0));
         call(
                 ConfigServiceGrpc.getAlterConfigsMethod(),
-                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'forged'"
-                        + " changes {name: 'errors.deadletterqueue.topic.name' value: 'forged-dead'}");
-        addReader("forged", "forged-dead");
-        produce(
-                "forged-dead",
-                "records {" + header("group", "forged") + header("topic", "forged") + header("partition", "0") + "}");
+                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'denied'"
+                        + " changes {name: 'errors.deadletterqueue.topic.name' value: 'denied-dead'}");
+        addReader("denied", "denied-dead");
+        produce("denied", RECORD);
+        var held = receive(1, ADMIN, "denied", WAIT).response().getDeliveriesList();
+        assertEquals(Set.of(), acknowledge(1, ADMIN, "denied", "REJECT", held));
+        eventually(() -> assertEquals(1, call(QueueServiceGrpc.getDescribeQueueMethod(), queue("denied"))
+                .getQueues(0).getCounts().getDeadLettered()));
 
         var redrive = QueueServiceGrpc.getRedriveQueueMethod();
         BROKERS.forEach(broker -> assertEquals(
                 Set.of("TOPIC_AUTHORIZATION_FAILED"),
-                cluster.call(broker, "forged", redrive, "group: 'forged'").errors()));
+                cluster.call(broker, "denied", redrive, "group: 'denied'").errors()));
 
-        assertEquals(1, call(redrive, "group: 'forged'").getRedriven());
+        assertEquals(1, call(redrive, "group: 'denied'").getRedriven());
+    }
+
+    @Test
+    void aMirrorWritesOnlyTheDeadLettersOfTopicsThatItMayWrite() {
+        String id = call(
+                        MirrorServiceGrpc.getPutMirrorMethod(),
+                        "topic: 'copied' source {cluster_id: 'c' topic_id: 't'} partitions: 1")
+                .getMirror()
+                .getTopicId();
+        cluster.addUser("mirror", List.of(
+                AclBinding.allow("User:mirror", AclBinding.Operation.ALL, AclBinding.ResourceType.TOPIC, "copied"),
+                AclBinding.allow("User:mirror", AclBinding.Operation.WRITE, AclBinding.ResourceType.TOPIC, "own")));
+
+        BROKERS.forEach(broker -> eventually(
+                () -> assertEquals(Set.of("TOPIC_AUTHORIZATION_FAILED"), mirrorDeadLetter(broker, id, "foreign"))));
+        eventually(() -> assertEquals(Set.of(), mirrorDeadLetter(1, id, "own")));
+    }
+
+    private Set<String> mirrorDeadLetter(int broker, String topicId, String origin) {
+        var batch = new RecordBatchBuilder(0);
+        batch.append(1, null, null, List.of(new DeadLetterOrigin(origin, new UUID(1, 1)).toHeader()));
+        String write = "writes {target {topic: 'copied'} mirror: true topic_id: '%s' expected_end_offset: 0 encoded_batch: '%s'}"
+                .formatted(topicId, TextFormat.escapeBytes(ByteString.copyFrom(batch.build(ProducerStamp.NONE))));
+        return cluster.call(broker, "mirror", ProduceServiceGrpc.getProduceMethod(), write).errors();
     }
 
     /** The simulator rounds up the deadlines between brokers, so it cannot show this. */
@@ -161,9 +194,5 @@ class QueueDeliveryTest {
 
     private static String queue(String name) {
         return "group: '" + name + "' topic: '" + name + "' ";
-    }
-
-    private static String header(String key, String value) {
-        return "headers {key: '__dlq.errors." + key + "' value: '" + value + "'} ";
     }
 }

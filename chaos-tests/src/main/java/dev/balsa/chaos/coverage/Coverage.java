@@ -44,6 +44,7 @@ public final class Coverage {
         RECORDS_DROPPED,
         RECORDS_EXPIRED_IN_QUEUES,
         REDRIVES,
+        FORGED_DEAD_LETTERS,
         QUEUE_RESETS,
         QUEUES_RECREATED,
         QUIESCENT_QUEUES,

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.common.record.DeadLetterOrigin;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
@@ -32,16 +33,14 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * Takes a new queue through a dead letter, a redrive, a reset, and the deletion and recreation of it or its topic. A
- * failed change may take effect at any later time, so it ends the checks early.
+ * Takes a new queue through a dead letter and a forged one, a redrive, a reset, and the deletion and recreation of it
+ * or its topic. A failed change may take effect at any later time, so it ends the checks early.
  */
 final class QueueLifecycle {
     private static final int RECORDS = 4;
+    private static final long FORGED_VALUE = RECORDS;
     private static final int LOCK_MS = 60_000;
-    private static final RecordHeader HEADER = RecordHeader.newBuilder()
-            .setKey("trace")
-            .setValue(ByteString.copyFromUtf8("1"))
-            .build();
+    private static final RecordHeader HEADER = header("trace", "1");
 
     private final QueueLoad load;
     private final ScriptedClient client;
@@ -49,6 +48,7 @@ final class QueueLifecycle {
     private final Consumer<Boolean> onEnd;
     private final QueueSpec queue;
     private final long beganMs;
+    private String topicId = "";
 
     /**
      * @param maxPauseMs lets faults happen between the steps
@@ -88,7 +88,7 @@ final class QueueLifecycle {
         change(
                 ConfigServiceGrpc.getAlterConfigsMethod(),
                 queue.configure(Map.of("share.record.lock.duration.ms", LOCK_MS)),
-                _ -> fillTopic(() -> receive(0, this::resetWhileLocked)));
+                _ -> fillTopic(() -> forge(() -> receive(0, this::resetWhileLocked))));
     }
 
     private void fillTopic(Runnable then) {
@@ -101,12 +101,30 @@ final class QueueLifecycle {
                         .setName(queue.topic())
                         .setPartitions(1)
                         .build(),
-                _ -> change(
-                        ProduceServiceGrpc.getProduceMethod(), RawProduce.request(AckLevel.ALL, write), response -> {
+                created -> {
+                    topicId = created.getTopic().getTopicId();
+                    change(ProduceServiceGrpc.getProduceMethod(), RawProduce.request(AckLevel.ALL, write), response -> {
                             PartitionWriteResult result = response.getResults(0);
                             continueIf(
                                     !result.hasError() && result.getAppended().getBaseOffset() == 0, result, then);
-                        }));
+                        });
+                });
+    }
+
+    /** Writes a record with the headers that a redrive reads. The dead-letter topic may reject it for its size. */
+    private void forge(Runnable then) {
+        PartitionWrite.Builder write = RawProduce.write(load.deadLetters.partition(0), new long[] {FORGED_VALUE});
+        write.getRecordsBuilder()
+                .getRecordsBuilder(0)
+                .addHeaders(header("__dlq.errors.topic", queue.topic()))
+                .addHeaders(header("__dlq.errors.partition", "0"))
+                .addHeaders(header("__dlq.errors.group", queue.group()))
+                .addHeaders(header(DeadLetterOrigin.HEADER, queue.topic() + " " + topicId));
+        change(ProduceServiceGrpc.getProduceMethod(), RawProduce.request(AckLevel.ALL, write), _ -> then.run());
+    }
+
+    private static RecordHeader header(String key, String value) {
+        return RecordHeader.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)).build();
     }
 
     private void resetWhileLocked(List<Delivery> first) {
@@ -139,7 +157,11 @@ final class QueueLifecycle {
         change(
                 QueueServiceGrpc.getRedriveQueueMethod(),
                 request.build(),
-                response -> onPage(response.getNextPageToken(), first),
+                response -> {
+ load.coverage.count(Coverage.Event.FORGED_DEAD_LETTERS, response.getUnverified());
+ expect(response.getFromDeletedTopics() == 0, "a redrive took its topic for a deleted one");
+ onPage(response.getNextPageToken(), first);
+ },
                 failure -> failure.is(ErrorReason.THROTTLED));
     }
 

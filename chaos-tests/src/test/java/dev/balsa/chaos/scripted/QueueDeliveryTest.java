@@ -168,7 +168,7 @@ class QueueDeliveryTest {
         assertEquals(
                 IntStream.range(0, 3)
                         .mapToObj(partition -> "own=h topic=jobs partition=" + partition
-                                + " offset=0 group=jobs delivery.count=1 message=bad")
+                                + " offset=0 group=jobs delivery.count=1 message=bad origin.broker=jobs " + cluster.via(1).topic("jobs").getTopic().getTopicId())
                         .toList(),
                 deadLetters.stream()
                         .map(dead -> headers(dead).replace("__dlq.errors.", ""))
@@ -255,27 +255,30 @@ class QueueDeliveryTest {
         assertEquals(0, redriveAll(1, "undone", "").getRedriven());
 
         calls.call(TransactionServiceGrpc.getAbortTransactionMethod(), "transactional_id: 'writer'");
-        produce("undone-dead", 0, deadLetter("undone", "undone", "0"));
+        produce("undone", 0, RECORD);
+        reject("undone", take(1, "undone", 1), 1);
         cluster.advance(Duration.ofSeconds(1));
-        assertEquals(1, redriveAll(1, "undone", "").getRedriven());
-        assertEquals(1, read("undone").size());
+        RedriveQueueResponse total = redriveAll(1, "undone", "");
+        assertEquals(List.of(1, 0), List.of(total.getRedriven(), total.getSkipped()));
+        assertEquals(2, read("undone").size());
     }
 
     @Test
     void redriveOverwritesACompactedTopicOnlyOnRequestAndByItsRules() {
         createQueue("table", 1, Map.of());
         addDeadLetterTopic("table", Map.of());
-        produce("table", 0, record("old"));
-        reject("table", take(1, "table", 1), 1);
+        produce("table", 0, record("old") + RECORD);
+        List<Delivery> held = take(1, "table", 2);
+        reject("table", held.subList(0, 1), 1);
         produce("table", 0, record("new"));
         calls.setOption("BROKER", "", "log.cleanup.policy", "compact");
 
         assertEquals(Set.of("POLICY_VIOLATION"), calls.errors(redrive(1, "table", "")));
-        assertEquals(List.of("old", "new"), values("table"));
+        assertEquals(List.of("old", "v", "new"), values("table"));
         assertEquals(1, response(redrive(2, "table", "overwrite: true")).getRedriven());
 
         // The dead-letter topic is exempt from the default, so it takes a record without a key.
-        produce("table-dead", 0, deadLetter("table", "table", "0"));
+        reject("table", held.subList(1, 2), 2);
         assertEquals(Set.of("INVALID_RECORD"), calls.errors(redrive(1, "table", "overwrite: true")));
     }
 
@@ -294,30 +297,19 @@ class QueueDeliveryTest {
     }
 
     @Test
-    void redriveSkipsForgedDeadLetters() {
-        createQueue("forged", 1, Map.of());
-        createQueue("victim", 1, Map.of());
-        addDeadLetterTopic("forged", Map.of());
-        produce("forged-dead", 0, deadLetter("forged", "forged", "0"));
+    void redriveStopsAtATopicOnWhichTheGroupHasNoQueue() {
+        createQueue("left", 1, Map.of());
+        addDeadLetterTopic("left", Map.of());
+        produce("left-dead", 0, RECORD + deadLetter("other", "left", "0"));
+        RedriveQueueResponse total = redriveAll(1, "left", "");
+        assertEquals(List.of(0, 2), List.of(total.getRedriven(), total.getSkipped()));
+        produce("left", 0, RECORD);
+        reject("left", take(1, "left", 1), 1);
 
-        produce(
-                "forged-dead",
-                0,
-                RECORD
-                        + deadLetter("forged", "no name", "0")
-                        + deadLetter("victim", "forged", "0")
-                        + deadLetter("forged", "forged-dead", "0")
-                        + deadLetter("forged", "__groups", "0")
-                        + deadLetter("forged", "forged", "-1"));
-        RedriveQueueResponse total = redriveAll(1, "forged", "");
-        assertEquals(List.of(1, 6), List.of(total.getRedriven(), total.getSkipped()));
-
-        produce("forged-dead", 0, deadLetter("forged", "forged", "0") + deadLetter("forged", "victim", "0"));
-        assertEquals(1, response(redrive(1, "forged", "")).getRedriven());
-        assertEquals(Set.of("INVALID_REQUEST"), calls.errors(redrive(1, "forged", "")));
-        assertEquals(List.of(), read("victim"));
-        call(QueueServiceGrpc.getCreateQueueMethod(), "group: 'forged' topic: 'victim'");
-        assertEquals(1, redriveAll(1, "forged", "").getRedriven());
+        call(QueueServiceGrpc.getDeleteQueueMethod(), queue("left"));
+        assertEquals(Set.of("INVALID_REQUEST"), calls.errors(redrive(1, "left", "")));
+        call(QueueServiceGrpc.getCreateQueueMethod(), queue("left"));
+        assertEquals(1, redriveAll(1, "left", "").getRedriven());
     }
 
     @Test

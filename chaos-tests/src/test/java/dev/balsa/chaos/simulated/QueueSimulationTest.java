@@ -25,6 +25,7 @@ class QueueSimulationTest {
                 Event.REDELIVERIES,
                 Event.DEAD_LETTERS,
                 Event.REDRIVES,
+                Event.FORGED_DEAD_LETTERS,
                 Event.QUEUES_RECREATED)) {
             assertTrue(result.coverage().get(event) > 0, result::toString);
         }
