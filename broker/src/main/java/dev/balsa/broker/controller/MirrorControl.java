@@ -66,7 +66,9 @@ final class MirrorControl {
                 .putAllCopiedConfigs(canonical)
                 .setSyncedAtMs(request.getSyncedAtMs() == 0 ? link.getSyncedAtMs() : request.getSyncedAtMs())
                 .setOriginId(
-                        request.getOriginId().isEmpty() && topic.isMirror() ? link.getOriginId() : request.getOriginId())
+                        request.getOriginId().isEmpty() && topic.isMirror()
+                                ? link.getOriginId()
+                                : request.getOriginId())
                 .setDivergence(request.hasDivergence() ? request.getDivergence() : link.getDivergence())
                 .addAllFirstCopyEndOffsets(
                         present != null && present.isMirror()

@@ -146,8 +146,8 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             CommandEvaluator.checkReplicationFactor(factor);
             // Rejects a factor for which too few brokers are alive.
             var _ = PlacementCandidates.select(image, live, unregistered, factor);
-            records.add(
-                    MetadataRecords.topicCreated(topic.name(), topic.id(), topic.originId(), factor, configs(topic, factor, defaults)));
+            records.add(MetadataRecords.topicCreated(
+                    topic.name(), topic.id(), topic.originId(), factor, configs(topic, factor, defaults)));
             if (topic.mirror() != null) {
                 records.add(MetadataRecords.mirrorChanged(topic.id(), topic.mirror()));
             }

@@ -72,7 +72,8 @@ public final class MetadataRecords {
     /** Returns the row of a topic in a stored image. */
     public static MetadataRecord storedTopic(TopicImage topic) {
         MetadataRecord.Builder record =
-                topicCreated(topic.name(), topic.id(), topic.originId(), topic.replicationFactor(), topic.configs()).toBuilder();
+                topicCreated(topic.name(), topic.id(), topic.originId(), topic.replicationFactor(), topic.configs())
+                        .toBuilder();
         Optional.ofNullable(topic.mirror()).ifPresent(record.getTopicCreatedBuilder()::setMirror);
         return record.build();
     }

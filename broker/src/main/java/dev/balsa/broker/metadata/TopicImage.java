@@ -57,7 +57,7 @@ public record TopicImage(
 
     TopicImage withMirror(MirrorLink link) {
         UUID origin = link.getOriginId().isEmpty() ? originId : UUID.fromString(link.getOriginId());
-        return new TopicImage(name,  id, origin, replicationFactor, configs, partitions, link);
+        return new TopicImage(name, id, origin, replicationFactor, configs, partitions, link);
     }
 
     public boolean isTiered() {

@@ -62,7 +62,9 @@ class MetadataRecordsTest {
             assertEquals(goals, image.membership());
             assertEquals(Map.of(entry.key(), entry), image.security().entries());
             assertEquals(options, image.configs(ConfigScope.group("workers")));
-            assertEquals(new TopicImage("orders", TOPIC, TOPIC, 3, options, List.of(partition), null), image.topic("orders"));
+            assertEquals(
+                    new TopicImage("orders", TOPIC, TOPIC, 3, options, List.of(partition), null),
+                    image.topic("orders"));
             assertEquals(Map.of(queue.id(), queue), image.queues().byId());
             assertEquals(epoch, image.ownershipEpoch());
         }

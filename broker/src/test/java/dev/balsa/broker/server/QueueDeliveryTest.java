@@ -1,22 +1,21 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.proto.v1.MirrorServiceGrpc;
-import dev.balsa.common.record.RecordBatchBuilder;
-import dev.balsa.common.record.ProducerStamp;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
-import java.util.UUID;
-import dev.balsa.common.record.DeadLetterOrigin;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.BROKERS;
 import static dev.balsa.broker.server.AuthorizedCluster.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import dev.balsa.client.admin.AclBinding;
 import dev.balsa.client.admin.NewTopic;
+import dev.balsa.common.record.DeadLetterOrigin;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.Delivery;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.ReceiveResponse;
@@ -26,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -85,8 +85,12 @@ class QueueDeliveryTest {
         produce("denied", RECORD);
         var held = receive(1, ADMIN, "denied", WAIT).response().getDeliveriesList();
         assertEquals(Set.of(), acknowledge(1, ADMIN, "denied", "REJECT", held));
-        eventually(() -> assertEquals(1, call(QueueServiceGrpc.getDescribeQueueMethod(), queue("denied"))
-                .getQueues(0).getCounts().getDeadLettered()));
+        eventually(() -> assertEquals(
+                1,
+                call(QueueServiceGrpc.getDescribeQueueMethod(), queue("denied"))
+                        .getQueues(0)
+                        .getCounts()
+                        .getDeadLettered()));
 
         var redrive = QueueServiceGrpc.getRedriveQueueMethod();
         BROKERS.forEach(broker -> assertEquals(
@@ -103,9 +107,13 @@ class QueueDeliveryTest {
                         "topic: 'copied' source {cluster_id: 'c' topic_id: 't'} partitions: 1")
                 .getMirror()
                 .getTopicId();
-        cluster.addUser("mirror", List.of(
-                AclBinding.allow("User:mirror", AclBinding.Operation.ALL, AclBinding.ResourceType.TOPIC, "copied"),
-                AclBinding.allow("User:mirror", AclBinding.Operation.WRITE, AclBinding.ResourceType.TOPIC, "own")));
+        cluster.addUser(
+                "mirror",
+                List.of(
+                        AclBinding.allow(
+                                "User:mirror", AclBinding.Operation.ALL, AclBinding.ResourceType.TOPIC, "copied"),
+                        AclBinding.allow(
+                                "User:mirror", AclBinding.Operation.WRITE, AclBinding.ResourceType.TOPIC, "own")));
 
         BROKERS.forEach(broker -> eventually(
                 () -> assertEquals(Set.of("TOPIC_AUTHORIZATION_FAILED"), mirrorDeadLetter(broker, id, "foreign"))));
@@ -115,9 +123,12 @@ class QueueDeliveryTest {
     private Set<String> mirrorDeadLetter(int broker, String topicId, String origin) {
         var batch = new RecordBatchBuilder(0);
         batch.append(1, null, null, List.of(new DeadLetterOrigin(origin, new UUID(1, 1)).toHeader()));
-        String write = "writes {target {topic: 'copied'} mirror: true topic_id: '%s' expected_end_offset: 0 encoded_batch: '%s'}"
-                .formatted(topicId, TextFormat.escapeBytes(ByteString.copyFrom(batch.build(ProducerStamp.NONE))));
-        return cluster.call(broker, "mirror", ProduceServiceGrpc.getProduceMethod(), write).errors();
+        String write =
+                "writes {target {topic: 'copied'} mirror: true topic_id: '%s' expected_end_offset: 0 encoded_batch: '%s'}"
+                        .formatted(
+                                topicId, TextFormat.escapeBytes(ByteString.copyFrom(batch.build(ProducerStamp.NONE))));
+        return cluster.call(broker, "mirror", ProduceServiceGrpc.getProduceMethod(), write)
+                .errors();
     }
 
     /** The simulator rounds up the deadlines between brokers, so it cannot show this. */

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.common.record.DeadLetterOrigin;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeResult;
 import dev.balsa.proto.v1.AcknowledgeType;
@@ -104,10 +104,9 @@ final class QueueLifecycle {
                 created -> {
                     topicId = created.getTopic().getTopicId();
                     change(ProduceServiceGrpc.getProduceMethod(), RawProduce.request(AckLevel.ALL, write), response -> {
-                            PartitionWriteResult result = response.getResults(0);
-                            continueIf(
-                                    !result.hasError() && result.getAppended().getBaseOffset() == 0, result, then);
-                        });
+                        PartitionWriteResult result = response.getResults(0);
+                        continueIf(!result.hasError() && result.getAppended().getBaseOffset() == 0, result, then);
+                    });
                 });
     }
 
@@ -124,7 +123,10 @@ final class QueueLifecycle {
     }
 
     private static RecordHeader header(String key, String value) {
-        return RecordHeader.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)).build();
+        return RecordHeader.newBuilder()
+                .setKey(key)
+                .setValue(ByteString.copyFromUtf8(value))
+                .build();
     }
 
     private void resetWhileLocked(List<Delivery> first) {
@@ -158,10 +160,10 @@ final class QueueLifecycle {
                 QueueServiceGrpc.getRedriveQueueMethod(),
                 request.build(),
                 response -> {
- load.coverage.count(Coverage.Event.FORGED_DEAD_LETTERS, response.getUnverified());
- expect(response.getFromDeletedTopics() == 0, "a redrive took its topic for a deleted one");
- onPage(response.getNextPageToken(), first);
- },
+                    load.coverage.count(Coverage.Event.FORGED_DEAD_LETTERS, response.getUnverified());
+                    expect(response.getFromDeletedTopics() == 0, "a redrive took its topic for a deleted one");
+                    onPage(response.getNextPageToken(), first);
+                },
                 failure -> failure.is(ErrorReason.THROTTLED));
     }
 

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /** A redrive writes only what a broker has moved. Topic "dead" starts with one dead letter of "jobs", and a forgery. */
 class DeadLetterOriginTest {
-    private final ScriptedCluster cluster = new ScriptedCluster(3, 3).withObjectStore().startAll();
+    private final ScriptedCluster cluster =
+            new ScriptedCluster(3, 3).withObjectStore().startAll();
     private final Site site = new Site(cluster);
     private Record genuine;
     private Record forged;
@@ -121,8 +122,6 @@ class DeadLetterOriginTest {
         other.start(1);
         other.awaitHealthy();
         restored.createQueue("workers", "jobs", "saved");
-        restored.calls()
-                .untilAccepted(QueueServiceGrpc.getResetQueueMethod(), "group: 'workers' topic: 'saved' earliest: true");
 
         assertEquals(new Counts(2, 1, 0, 1), restored.redrive("workers"));
     }
@@ -168,7 +167,8 @@ class DeadLetterOriginTest {
                     null,
                     record.getValue().asReadOnlyByteBuffer(),
                     record.getHeadersList().stream()
-                            .map(header -> new BatchRecord.Header(header.getKey(), header.getValue().asReadOnlyByteBuffer()))
+                            .map(header -> new BatchRecord.Header(
+                                    header.getKey(), header.getValue().asReadOnlyByteBuffer()))
                             .toList());
         }
         return "encoded_batch: '" + TextFormat.escapeBytes(ByteString.copyFrom(batch.build(ProducerStamp.NONE))) + "'";
@@ -182,12 +182,14 @@ class DeadLetterOriginTest {
         void createQueue(String group, String topic, String deadLetterTopic) {
             calls().setOption("GROUP", group, "errors.deadletterqueue.topic.name", deadLetterTopic);
             calls().call(
-                    QueueServiceGrpc.getCreateQueueMethod(),
-                    "group: '%s' topic: '%s' start: QUEUE_START_EARLIEST".formatted(group, topic));
+                            QueueServiceGrpc.getCreateQueueMethod(),
+                            "group: '%s' topic: '%s' start: QUEUE_START_EARLIEST".formatted(group, topic));
         }
 
         void write(String topic, String fields) {
-            calls().untilAccepted(ProduceServiceGrpc.getProduceMethod(), "writes {target {topic: '" + topic + "'} " + fields + "}");
+            calls().untilAccepted(
+                            ProduceServiceGrpc.getProduceMethod(),
+                            "writes {target {topic: '" + topic + "'} " + fields + "}");
         }
 
         void delete(String topic) {
@@ -195,7 +197,8 @@ class DeadLetterOriginTest {
         }
 
         List<Record> read(String topic) {
-            return calls().untilAccepted(FetchServiceGrpc.getFetchMethod(), "partitions {target {topic: '" + topic + "'}}")
+            return calls().untilAccepted(
+                            FetchServiceGrpc.getFetchMethod(), "partitions {target {topic: '" + topic + "'}}")
                     .getPartitions(0)
                     .getData()
                     .getRecords()
@@ -211,8 +214,9 @@ class DeadLetterOriginTest {
                     .getDeliveries(0)
                     .getReceipt();
             calls().untilAccepted(
-                    QueueServiceGrpc.getAcknowledgeMethod(),
-                    "group: '%s' acknowledgements {receipt: '%s' type: ACKNOWLEDGE_TYPE_REJECT}".formatted(group, receipt));
+                            QueueServiceGrpc.getAcknowledgeMethod(),
+                            "group: '%s' acknowledgements {receipt: '%s' type: ACKNOWLEDGE_TYPE_REJECT}"
+                                    .formatted(group, receipt));
             cluster.eventually(() -> assertTrue(read(deadLetterTopic).size() > before));
             return read(deadLetterTopic).getLast();
         }
@@ -225,11 +229,14 @@ class DeadLetterOriginTest {
                     .getMirror()
                     .getTopicId();
             if (!records.isEmpty()) {
-                write(topic, encoded(records.toArray(Record[]::new)) + " mirror: true expected_end_offset: 0 topic_id: '" + id + "'");
+                write(
+                        topic,
+                        encoded(records.toArray(Record[]::new)) + " mirror: true expected_end_offset: 0 topic_id: '"
+                                + id + "'");
             }
             calls().call(
-                    MirrorServiceGrpc.getPromoteMirrorsMethod(),
-                    "topics {topic: '%s' topic_id: '%s' end_offsets: -1}".formatted(topic, id));
+                            MirrorServiceGrpc.getPromoteMirrorsMethod(),
+                            "topics {topic: '%s' topic_id: '%s' end_offsets: -1}".formatted(topic, id));
         }
 
         Counts redrive(String group) {
@@ -237,7 +244,8 @@ class DeadLetterOriginTest {
             String token = "";
             do {
                 RedriveQueueResponse page = calls().call(
-                        QueueServiceGrpc.getRedriveQueueMethod(), "group: '" + group + "' page_token: '" + token + "'");
+                                QueueServiceGrpc.getRedriveQueueMethod(),
+                                "group: '" + group + "' page_token: '" + token + "'");
                 total = new Counts(
                         total.redriven() + page.getRedriven(),
                         total.unverified() + page.getUnverified(),

@@ -168,7 +168,8 @@ class QueueDeliveryTest {
         assertEquals(
                 IntStream.range(0, 3)
                         .mapToObj(partition -> "own=h topic=jobs partition=" + partition
-                                + " offset=0 group=jobs delivery.count=1 message=bad origin.broker=jobs " + cluster.via(1).topic("jobs").getTopic().getTopicId())
+                                + " offset=0 group=jobs delivery.count=1 message=bad origin.broker=jobs "
+                                + cluster.via(1).topic("jobs").getTopic().getTopicId())
                         .toList(),
                 deadLetters.stream()
                         .map(dead -> headers(dead).replace("__dlq.errors.", ""))
@@ -315,8 +316,9 @@ class QueueDeliveryTest {
     @Test
     void redriveLeavesNoLocksWhenTheLeaderMovesAtAnyMoment() {
         createQueueOnSlowNetwork("moving");
+        produce("moving", 0, RECORD);
         for (int round = 0; round < 60; round++) {
-            produce("moving-dead", 0, deadLetter("moving", "moving", "0"));
+            reject("moving", take(1, "moving", 1), round + 1);
             var page = redrive(1 + round % 3, "moving", "");
             cluster.advance(Duration.ofMillis(2L * round));
             int leader = cluster.via(1).leader("moving-dead", 0);
@@ -326,7 +328,7 @@ class QueueDeliveryTest {
 
             var rest = redrive(1, "moving", "");
             assertEquals(Set.of(), calls.errors(rest), rest::toString);
-            assertEquals(round + 1, cluster.via(1).endOffset("moving", 0));
+            assertEquals(round + 2, cluster.via(1).endOffset("moving", 0));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.balsa.mirror;
 
-import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.proto.v1.ClientQuotaEntry;
 import java.time.Duration;
 import java.util.Collection;

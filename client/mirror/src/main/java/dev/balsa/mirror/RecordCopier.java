@@ -122,7 +122,12 @@ final class RecordCopier {
             return 0;
         }
         MirrorTopic mirror = partition.topic().mirror();
-        var encoder = new BatchEncoder(partition.readOffset(), partition.topic().asCopied(chunk), maxBatchBytes(mirror), codec(mirror), scratch);
+        var encoder = new BatchEncoder(
+                partition.readOffset(),
+                partition.topic().asCopied(chunk),
+                maxBatchBytes(mirror),
+                codec(mirror),
+                scratch);
         long bytes = 0;
         while (encoder.hasNext() && target.isCurrent()) {
             BatchEncoder.Batch batch = encoder.next();

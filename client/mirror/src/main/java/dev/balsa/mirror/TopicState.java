@@ -1,10 +1,10 @@
 package dev.balsa.mirror;
 
-import dev.balsa.mirror.Source.SourceRecord;
-import dev.balsa.mirror.Source.Chunk;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.DeadLetterOrigin;
+import dev.balsa.mirror.Source.Chunk;
 import dev.balsa.mirror.Source.Option;
+import dev.balsa.mirror.Source.SourceRecord;
 import dev.balsa.mirror.Source.Topic;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.PutMirrorRequest;
@@ -87,7 +87,9 @@ final class TopicState {
     Chunk asCopied(Chunk chunk) {
         return mirror.getLink().getOriginId().isEmpty()
                 ? new Chunk(
-                        chunk.records().stream().map(TopicState::withClientOrigin).toList(),
+                        chunk.records().stream()
+                                .map(TopicState::withClientOrigin)
+                                .toList(),
                         chunk.nextOffset(),
                         chunk.epoch())
                 : chunk;
@@ -99,8 +101,9 @@ final class TopicState {
             return source;
         }
         List<BatchRecord.Header> headers = record.headers().stream()
-                .map(header ->
-                        isOrigin(header) ? new BatchRecord.Header(DeadLetterOrigin.CLIENT_HEADER, header.value()) : header)
+                .map(header -> isOrigin(header)
+                        ? new BatchRecord.Header(DeadLetterOrigin.CLIENT_HEADER, header.value())
+                        : header)
                 .toList();
         return new SourceRecord(
                 new BatchRecord(record.offset(), record.timestampMs(), record.key(), record.value(), headers),

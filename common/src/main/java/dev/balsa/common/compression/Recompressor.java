@@ -1,11 +1,11 @@
 package dev.balsa.common.compression;
 
-import dev.balsa.common.record.RecordReader;
 import dev.balsa.common.record.BatchStamp;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.PayloadStream;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -36,7 +36,9 @@ public record Recompressor(CompressionType codec, CompressionLevels levels) {
             if (renamesOrigin) {
                 copyRecords(batch.records(in, window), out);
             } else {
-                for (int read = in.read(window, 0, window.length); read >= 0; read = in.read(window, 0, window.length)) {
+                for (int read = in.read(window, 0, window.length);
+                        read >= 0;
+                        read = in.read(window, 0, window.length)) {
                     out.write(window, 0, read);
                 }
             }

@@ -1,9 +1,9 @@
 package dev.balsa.common.record;
 
-import java.io.OutputStream;
-import java.io.IOException;
 import dev.balsa.common.record.BatchRecord.Header;
 import dev.balsa.common.record.InvalidBatchException.Problem;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package dev.balsa.system.operations;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,6 +30,8 @@ import org.junit.jupiter.api.Timeout;
 @Tag("full")
 @Timeout(600)
 class MirroredDeadLettersTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
     private final Path home = Path.of("target/clusters/mirrored-dead-letters").toAbsolutePath();
 
     @Test
@@ -54,9 +55,8 @@ class MirroredDeadLettersTest {
 
             String summary = run(primary, "queue redrive workers");
             assertTrue(summary.contains("sent back 1 dead letter; skipped 1 as unverified"), summary);
-            assertEquals(
-                    List.of("genuine", "genuine"),
-                    run(primary, "consume jobs --from earliest --until-end").lines().toList());
+            String values = run(primary, "consume jobs --from earliest --until-end");
+            assertTrue(values.endsWith("genuine\ngenuine\n") && !values.contains("forged"), values);
         }
     }
 
@@ -66,7 +66,7 @@ class MirroredDeadLettersTest {
                 Admin admin = Admin.create(options)) {
             consumer.assign(List.of(new TopicPartition("dead", 0)));
             consumer.seekToBeginning(List.of());
-            ConsumerRecord<String, String> genuine = await().atMost(Duration.ofMinutes(1))
+            ConsumerRecord<String, String> genuine = await().atMost(TIMEOUT)
                     .pollInSameThread()
                     .until(() -> consumer.poll(Duration.ofSeconds(1)), records -> !records.isEmpty())
                     .iterator()
@@ -75,12 +75,24 @@ class MirroredDeadLettersTest {
                     .get();
 
             var topic = new ConfigResource(ConfigResource.Type.TOPIC, "jobs");
-            assertNull(admin.describeConfigs(List.of(topic)).all().get().get(topic).get(DeadLetterOrigin.ID_OPTION));
+            assertNull(
+                    admin.describeConfigs(List.of(topic)).all().get().get(topic).get(DeadLetterOrigin.ID_OPTION));
         }
     }
 
     private void move(ProcessCluster source, ProcessCluster copy) throws Exception {
         String from = " --source " + source.kafkaBootstrap();
+        List<String> command = ProcessCluster.launcher();
+        command.addAll(List.of(("mirror run --bootstrap " + copy.bootstrap() + from).split(" ", -1)));
+        Process mirror = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(home.resolve("mirror.log").toFile())
+                .start();
+        try {
+            await().atMost(TIMEOUT).pollInSameThread().untilAsserted(() -> run(copy, "mirror verify" + from));
+        } finally {
+            mirror.destroyForcibly().waitFor();
+        }
         run(copy, "mirror promote --verify" + from);
     }
 

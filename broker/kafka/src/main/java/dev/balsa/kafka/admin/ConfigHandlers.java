@@ -1,10 +1,10 @@
 package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;

@@ -1,6 +1,5 @@
 package dev.balsa.kafka.admin;
 
-import java.nio.charset.StandardCharsets;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
@@ -15,6 +14,7 @@ import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -121,7 +121,8 @@ public final class ControllerRelay {
         return bytes.array();
     }
 
-    private record Relayed(BrokerApi api, RequestContext context, short version, String clientId) implements KafkaRequest {
+    private record Relayed(BrokerApi api, RequestContext context, short version, String clientId)
+            implements KafkaRequest {
         @Override
         public Optional<KafkaConnection> connection() {
             return Optional.empty();

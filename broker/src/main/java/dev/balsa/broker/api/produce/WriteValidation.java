@@ -124,7 +124,16 @@ public final class WriteValidation {
             return new Prepared(
                     true,
                     (pipeline, done) -> validateOnPool(
-                                    batch, budget, policy, origins, write, admission, replica, acks, deadlineNanos, registration)
+                                    batch,
+                                    budget,
+                                    policy,
+                                    origins,
+                                    write,
+                                    admission,
+                                    replica,
+                                    acks,
+                                    deadlineNanos,
+                                    registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -138,7 +147,8 @@ public final class WriteValidation {
         if (denial != null) {
             throw new FailureException(
                     denial.reason(),
-                    "the batch has dead letters that a redrive would write to topic " + topic + ": " + denial.message());
+                    "the batch has dead letters that a redrive would write to topic " + topic + ": "
+                            + denial.message());
         }
     }
 

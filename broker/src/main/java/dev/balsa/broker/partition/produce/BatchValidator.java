@@ -1,25 +1,25 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.common.compression.CompressionLevels;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.compression.Recompressor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchStamp;
 import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates client batches down to each record, so that every acknowledged batch is readable. Compressed records are
@@ -141,7 +141,8 @@ public final class BatchValidator {
     private RecordBatch recompress(RecordBatch batch, Scan scan, Recompressor compression, BatchLimit limit)
             throws InvalidBatchException, FailureException {
         byte[] window = takeWindow();
-        Recompressor.Result result = compression.recompress(batch, scan.renamesOrigin(), scan.recordBytes(), limit.maxBytes(), window);
+        Recompressor.Result result =
+                compression.recompress(batch, scan.renamesOrigin(), scan.recordBytes(), limit.maxBytes(), window);
         windows.add(window);
         if (result.batch() == null) {
             String cause = scan.renamesOrigin()
@@ -152,7 +153,8 @@ public final class BatchValidator {
         return result.batch();
     }
 
-    private Scan scanRecords(RecordBatch batch, ProducePolicy policy, @Nullable OriginCheck origins) throws FailureException {
+    private Scan scanRecords(RecordBatch batch, ProducePolicy policy, @Nullable OriginCheck origins)
+            throws FailureException {
         byte[] window = batch.isCompressed() ? takeWindow() : NO_WINDOW;
         RecordRules rules = new RecordRules(policy, batch.isCompressed(), clock.millis());
         int index = 0;

@@ -1,13 +1,13 @@
 package dev.balsa.broker.queue.api;
 
 import com.google.protobuf.ByteString;
-import java.util.Optional;
-import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.broker.queue.leader.DeadLetter;
 import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.proto.v1.Record;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 
 /** The headers that tell where a dead letter came from (KIP-1191), and its origin. Their values are UTF-8 text. */
 final class DeadLetterHeaders {
@@ -25,7 +25,7 @@ final class DeadLetterHeaders {
                 header(GROUP, deadLetter.group()),
                 header(PREFIX + "delivery.count", deadLetter.deliveryCount()),
                 header(PREFIX + "message", deadLetter.cause()),
- new DeadLetterOrigin(deadLetter.source().topic(), deadLetter.originId()).toHeader());
+                new DeadLetterOrigin(deadLetter.source().topic(), deadLetter.originId()).toHeader());
     }
 
     private static BatchRecord.Header header(String key, Object value) {

@@ -1,6 +1,5 @@
 package dev.balsa.broker.queue.api;
 
-import dev.balsa.common.record.DeadLetterOrigin;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
@@ -11,9 +10,9 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.DeadLetterOrigin;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeType;
@@ -64,7 +63,8 @@ final class RedriveStep {
         return shared.resolver()
                 .catchUp()
                 .thenComposeAsync(
-                        image -> Futures.attempt(() -> produce(image, byOrigin(image, deadLetters, endOffset), producer)),
+                        image -> Futures.attempt(
+                                () -> produce(image, byOrigin(image, deadLetters, endOffset), producer)),
                         shared.encoding().forConnectionOf(context.memory()))
                 .exceptionally(thrown -> {
                     failure = Futures.failure(thrown);
@@ -122,8 +122,10 @@ final class RedriveStep {
     private @Nullable Failure obstacle(MetadataImage image, String name, @Nullable TopicImage topic) {
         if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
             return Failures.invalid(
-                    topic == null ? "their topic " + name + " does not exist; restore it under that name"
- : "the group has no queue on topic " + name + "; if they belong there, run `balsa queue create`");
+                    topic == null
+                            ? "their topic " + name + " does not exist; restore it under that name"
+                            : "the group has no queue on topic " + name
+                                    + "; if they belong there, run `balsa queue create`");
         }
         RaftGroupId first = topic.partitions().getFirst().group();
         if (!mayOverwrite && shared.producePolicies().apply(first).cleanup().compacts()) {
@@ -140,7 +142,8 @@ final class RedriveStep {
         counts.setSkipped(counts.getSkipped() + 1);
     }
 
-    private CompletableFuture<Void> produce(MetadataImage image, Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
+    private CompletableFuture<Void> produce(
+            MetadataImage image, Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
             throws FailureException {
         if (origins.isEmpty()) {
             return CompletableFuture.allOf();
@@ -150,13 +153,15 @@ final class RedriveStep {
         for (var origin : origins.entrySet()) {
             RecordBatcher batcher = shared.batcher(origin.getKey());
             // The topic may be created again while the write is on its way.
-            String topicId = Objects.requireNonNull(image.topic(origin.getKey().topic())).id().toString();
+            String topicId = Objects.requireNonNull(image.topic(origin.getKey().topic()))
+                    .id()
+                    .toString();
             for (List<Delivery> batch :
                     batcher.divide(origin.getValue(), deadLetter -> RecordBatcher.maxBytes(original(deadLetter)))) {
                 batches.add(batch);
                 request.addWritesBuilder()
                         .setTarget(CommonMessages.target(origin.getKey()))
-.setTopicId(topicId)
+                        .setTopicId(topicId)
                         .setEncodedBatch(UnsafeByteOperations.unsafeWrap(batcher.encode(
                                 batch.stream().map(RedriveStep::original).toList())));
             }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.queue.leader;
 
-import java.util.UUID;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
@@ -9,6 +8,7 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import java.util.BitSet;
+import java.util.UUID;
 
 /**
  * A record to copy to a dead-letter topic. It belongs to no open or aborted transaction.

@@ -1,9 +1,9 @@
 package dev.balsa.broker.queue.leader;
 
-import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.queue.config.QueueOptions;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class MetadataQueuePolicies implements QueuePolicies {
         return new QueuePolicy(
                 queue.id(),
                 queue.group(),
- topic == null ? queue.topicId() : topic.originId(),
+                topic == null ? queue.topicId() : topic.originId(),
                 queue.startOffset(partition),
                 options.isKeyOrdered(),
                 options.readsCommitted() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED,

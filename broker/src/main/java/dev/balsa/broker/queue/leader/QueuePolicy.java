@@ -1,8 +1,8 @@
 package dev.balsa.broker.queue.leader;
 
-import java.util.UUID;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.common.net.Backoff;
+import java.util.UUID;
 
 /**
  * What the metadata says about a queue in one partition.

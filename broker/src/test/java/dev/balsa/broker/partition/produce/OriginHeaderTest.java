@@ -36,13 +36,18 @@ class OriginHeaderTest {
     void onlyTheNameOfAClientsHeaderChanges(CompressionType codec) throws Exception {
         RecordBatch sent = batch(codec, TRANSACTIONAL, DeadLetterOrigin.HEADER);
 
-        RecordBatch stored = RecordBatch.of(validator.validate(sent, Batches.POLICY).bytes());
+        RecordBatch stored =
+                RecordBatch.of(validator.validate(sent, Batches.POLICY).bytes());
 
         stored.verifyChecksum();
         assertEquals(records(batch(codec, TRANSACTIONAL, DeadLetterOrigin.CLIENT_HEADER)), records(stored));
         assertEquals(
                 List.of(codec, 7L, 2, true),
-                List.of(stored.compressionType(), stored.producerId(), stored.baseSequence(), stored.isTransactional()));
+                List.of(
+                        stored.compressionType(),
+                        stored.producerId(),
+                        stored.baseSequence(),
+                        stored.isTransactional()));
     }
 
     @ParameterizedTest
@@ -87,7 +92,8 @@ class OriginHeaderTest {
     }
 
     private static Header origin(String name, String topic) {
-        return new Header(name, new DeadLetterOrigin(topic, new UUID(1, 2)).toHeader().value());
+        return new Header(
+                name, new DeadLetterOrigin(topic, new UUID(1, 2)).toHeader().value());
     }
 
     private static List<BatchRecord> records(RecordBatch batch) throws Exception {

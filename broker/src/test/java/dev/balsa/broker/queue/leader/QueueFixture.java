@@ -19,13 +19,13 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.common.record.RecordReader;
 import dev.balsa.testing.Copy;
-import java.util.UUID;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
