@@ -35,7 +35,8 @@ class MirrorLink(_message.Message):
     promoted_end_offsets: _containers.RepeatedScalarFieldContainer[int]
     divergence: str
     first_copy_end_offsets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ...) -> None: ...
+    origin_id: str
+    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ..., origin_id: str | None = ...) -> None: ...
 
 class PutMirrorRequest(_message.Message):
     topic: str
@@ -50,7 +51,8 @@ class PutMirrorRequest(_message.Message):
     cluster_id: str
     divergence: str
     first_copy_end_offsets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ...) -> None: ...
+    origin_id: str
+    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., divergence: str | None = ..., first_copy_end_offsets: _t.Iterable[int] | None = ..., origin_id: str | None = ...) -> None: ...
 
 class PutMirrorResponse(_message.Message):
     mirror: MirrorTopic

@@ -172,4 +172,6 @@ class RedriveQueueResponse(_message.Message):
     redriven: int
     next_page_token: str
     skipped: int
-    def __init__(self, *, redriven: int | None = ..., next_page_token: str | None = ..., skipped: int | None = ...) -> None: ...
+    unverified: int
+    from_deleted_topics: int
+    def __init__(self, *, redriven: int | None = ..., next_page_token: str | None = ..., skipped: int | None = ..., unverified: int | None = ..., from_deleted_topics: int | None = ...) -> None: ...
