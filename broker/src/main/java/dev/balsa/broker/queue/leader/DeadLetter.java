@@ -8,11 +8,13 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import java.util.BitSet;
+import java.util.UUID;
 
 /**
  * A record to copy to a dead-letter topic. It belongs to no open or aborted transaction.
  *
  * @param topic the dead-letter topic
+ * @param originId that of the source's topic
  * @param batch holds the record at {@code offset}
  * @param cause never empty
  */
@@ -20,6 +22,7 @@ public record DeadLetter(
         String topic,
         String group,
         PartitionId source,
+        UUID originId,
         IndexedBatch batch,
         long offset,
         int deliveryCount,

@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
@@ -35,6 +36,7 @@ final class QueueFixture {
     static final QueuePolicy UNORDERED = new QueuePolicy(
             ID,
             "workers",
+            /* originId= */ new UUID(6, 6),
             /* startOffset= */ 0,
             /* isKeyOrdered= */ false,
             Isolation.READ_COMMITTED,
