@@ -50,7 +50,7 @@ class JsonTest {
         "BackupVerification, backupId checkedObjects checkedBytes totalBytes problems",
         "BrokerDescription, id endpoint peerEndpoint incarnation alive controllerVoter lastContactMs leaders replicas disk"
                 + " corruptRanges repairedRanges rack state limits",
-        "BrokerDescription$Limit, name unit used max rejections level remedy",
+        "BrokerDescription$Limit, name unit used max rejections level remedy evictions holder holderUsed",
         "ClusterDescription, clusterId controller controllerEpoch brokers topics partitions leaderless underReplicated"
                 + " problems warnings",
         "ClusterDescription$Problem, kind broker message",

@@ -246,7 +246,7 @@ public final class FetchApi {
     private final MonotonicClock clock;
     private final FairExecutor responses;
     private final TimeLookups timeLookups = new TimeLookups();
-    private final Subscriptions subscriptions = new Subscriptions(MAX_SUBSCRIPTIONS);
+    private final SubscriptionBudget subscriptions = new SubscriptionBudget(MAX_SUBSCRIPTIONS);
     private final AccessControl accessControl;
     private final Quotas quotas;
     private final Interception interception;

@@ -11,14 +11,14 @@ import dev.balsa.common.error.ErrorReason;
 import java.util.SequencedSet;
 
 /** Limits the subscriptions to this broker's partitions. A new one replaces one of the largest holder. Thread-safe. */
-final class Subscriptions {
+final class SubscriptionBudget {
     private static final long RETRY_MS = 1_000;
 
     private final int max;
     private final Occupants<MemoryAccount> open = new Occupants<>();
     private final Rejections rejections = new Rejections();
 
-    Subscriptions(int max) {
+    SubscriptionBudget(int max) {
         this.max = max;
     }
 
