@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Holder;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -28,7 +28,7 @@ final class InboundMemory {
     private final long limitBytes;
     private final long connectionBytes;
     private final AtomicLong heldBytes = new AtomicLong();
-    private final FairShares holders = new FairShares();
+    private final Map<String, Long> byHolder = new ConcurrentHashMap<>();
     private final AtomicInteger readers = new AtomicInteger();
     private final Set<ReadThrottle> large = ConcurrentHashMap.newKeySet();
     private final ConcurrentLinkedDeque<ReadThrottle> waiting = new ConcurrentLinkedDeque<>();
@@ -64,14 +64,14 @@ final class InboundMemory {
 
     /** Releases if negative. */
     void attribute(String holder, long bytes) {
-        holders.add(holder, bytes);
+        byHolder.merge(holder, bytes, (held, more) -> held + more == 0 ? null : held + more);
     }
 
     /** Such holders together have at most half of the limit. */
     private boolean hasLittle(ReadThrottle throttle) {
         Holder holder = throttle.connection().holder();
         return (holder.kind() == Holder.Kind.APPLICATION || holder.kind() == Holder.Kind.ADMINISTRATOR)
-                && holders.held(holder.name()) <= limitBytes / 2 / Math.max(1, holders.holders());
+                && byHolder.getOrDefault(holder.name(), 0L) <= limitBytes / 2 / Math.max(1, byHolder.size());
     }
 
     /** Records a connection's new usage, and pauses or evicts it if necessary. Runs on its event loop. */

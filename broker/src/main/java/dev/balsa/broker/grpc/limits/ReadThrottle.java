@@ -1,6 +1,5 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.limit.FairShares;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
@@ -38,7 +37,7 @@ final class ReadThrottle extends ChannelDuplexHandler {
     /** A connection can be displaced before its event loop has registered it. */
     private volatile @Nullable String evictionReason;
 
-    private String chargedHolder = FairShares.ANONYMOUS;
+    private String chargedHolder = "";
     private @Nullable Http2ConnectionHandler http2;
     private long heldBytes;
     private long uncountedBytes;
