@@ -145,6 +145,15 @@ final class CapacityCheck {
         }
     }
 
+    /** Leaves out the replicas that are still moving. */
+    static Map<Integer, Integer> replicasByBroker(MetadataImage image) {
+        Map<Integer, Integer> counts = new TreeMap<>();
+        for (PartitionAssignment assignment : image.partitions().values()) {
+            assignment.partition().replicas().forEach(replica -> counts.merge(replica.brokerId(), 1, Integer::sum));
+        }
+        return counts;
+    }
+
     /** Includes the replicas that are moving to the broker. */
     private static int replicasOn(MetadataImage image, int brokerId) {
         int count = 0;

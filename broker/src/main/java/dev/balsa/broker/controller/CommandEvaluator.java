@@ -102,6 +102,7 @@ final class CommandEvaluator {
                 conditional.condition().check(image);
                 yield evaluate(image, conditional.command());
             }
+            case ControllerCommand.Owned owned -> evaluate(image, owned.command());
             case RegisterBroker register -> register(image, register.registration());
             case CreateTopic create -> createTopic(image, create);
             case CreateInternalTopic create -> createInternalTopic(image, create);

@@ -227,4 +227,7 @@ public sealed interface ControllerCommand {
 
     /** Executes a command only if the condition holds. */
     record Conditional(Condition condition, ControllerCommand command) implements ControllerCommand {}
+
+    /** Counts a command and what it creates to a tenant's fair share. Must be the outermost command. */
+    record Owned(String owner, ControllerCommand command) implements ControllerCommand {}
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAndEpoch;
@@ -63,6 +64,7 @@ public final class MetadataGroup implements Controller {
     private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataRecord> runtime;
 
     private Future<?> advancing = CompletableFuture.completedFuture(null);
+    private volatile MetadataShares shares;
     private long advancedNanos;
     private @Nullable PlanInputs planned;
 
@@ -72,6 +74,7 @@ public final class MetadataGroup implements Controller {
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataDependencies dependencies) {
         this.dependencies = dependencies;
+ this.shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
         this.evaluator = new CommandEvaluator(
                 dependencies.settings(),
                 dependencies.liveness(),
@@ -104,7 +107,12 @@ public final class MetadataGroup implements Controller {
 
     @Override
     public CompletableFuture<MetadataImage> read(long deadlineNanos) {
-        return runtime.read(image -> image, 0, deadlineNanos);
+        return read(FairShares.ANONYMOUS, deadlineNanos);
+    }
+
+    /** @param owner the holder of the read's place in the controller's queue */
+    public CompletableFuture<MetadataImage> read(String owner, long deadlineNanos) {
+        return runtime.read(owner, image -> image, 0, deadlineNanos);
     }
 
     @Override
@@ -162,7 +170,7 @@ public final class MetadataGroup implements Controller {
                 Limit.PARTITIONS,
                 image.partitions().size(),
                 Math.min(capacity.maxPartitions(), dependencies.settings().maxPartitions())));
-        return limits;
+        return leadingTerm() == 0 ? limits : shares.withHolders(limits);
     }
 
     /** The Raft status as of the last role or configuration change. */
@@ -174,7 +182,7 @@ public final class MetadataGroup implements Controller {
         private final ControllerCommand command;
 
         CommandRequest(ControllerCommand command, long deadlineNanos) {
-            super(0, deadlineNanos);
+            super(command instanceof ControllerCommand.Owned owned ? owned.owner() : FairShares.ANONYMOUS, 0, deadlineNanos);
             this.command = command;
         }
     }
@@ -218,6 +226,7 @@ public final class MetadataGroup implements Controller {
         @Override
         public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead() {
             dependencies.liveness().onBecomeLeader();
+ shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
             return CommandRound::new;
         }
 
@@ -255,7 +264,12 @@ public final class MetadataGroup implements Controller {
         @Override
         public Consumer<MetadataImage> decide(CommandRequest request) throws FailureException {
             CommandDecision decision = evaluator.evaluate(image, request.command);
-            image = new ImageBuilder(image).applyAll(decision.records()).image();
+            MetadataImage changed = new ImageBuilder(image).applyAll(decision.records()).image();
+            // The brokers' own commands are frequent, and create next to nothing.
+            if (request.command instanceof ControllerCommand.Owned && !decision.records().isEmpty()) {
+                shares.charge(request.owner(), image, changed);
+            }
+            image = changed;
             records.addAll(decision.records());
             return committed -> request.reply().complete(new CommandReply(decision.result(), committed.version()));
         }

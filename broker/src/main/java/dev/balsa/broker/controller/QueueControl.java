@@ -82,10 +82,7 @@ final class QueueControl {
 
     /** @param added the number of new pairs of a queue and a partition */
     static void checkPartitions(MetadataImage image, long added, LiveBrokers live) throws FailureException {
-        long maxPartitions = image.brokers().keySet().stream()
-                .mapToLong(id -> maxPartitions(image, live.capacity(id)))
-                .min()
-                .orElse(MAX_PARTITIONS);
+        long maxPartitions = maxPartitions(image, live);
         if (added > 0 && partitions(image) + added > maxPartitions) {
             throw Limit.QUEUE_PARTITIONS
                     .failure(
@@ -93,6 +90,13 @@ final class QueueControl {
                             "all queues together may have " + maxPartitions + " partitions")
                     .toException();
         }
+    }
+
+    static long maxPartitions(MetadataImage image, LiveBrokers live) {
+        return image.brokers().keySet().stream()
+                .mapToLong(id -> maxPartitions(image, live.capacity(id)))
+                .min()
+                .orElse(MAX_PARTITIONS);
     }
 
     /** Assumes that the brokers have this capacity each, and lead equal shares. */
@@ -107,7 +111,7 @@ final class QueueControl {
                 rejections.usage(Limit.QUEUE_PARTITIONS, partitions(image), maxPartitions(image, capacity)));
     }
 
-    private static long partitions(MetadataImage image) {
+    static long partitions(MetadataImage image) {
         return image.queues().all().stream()
                 .mapToLong(queue -> image.topicOf(queue).partitions().size())
                 .sum();

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator;
 
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.broker.replication.statemachine.StoredState;
@@ -109,5 +110,11 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
     /** Returns the highest use of a resource by any replica. That replica is the first to reject requests. */
     protected final long fullest(ToLongFunction<C> use) {
         return byGroup.values().stream().mapToLong(use).max().orElse(0);
+    }
+
+    /** Returns the holder that is nearest to its share in any replica, scaled to all partitions like the limit. */
+    protected final Holding largest(Function<C, Holding> holding, int partitions) {
+        Holding largest = byGroup.values().stream().map(holding).reduce(Holding.NONE, Holding::orLarger);
+        return new Holding(largest.holder(), largest.used() * partitions, largest.isNearShare());
     }
 }

@@ -63,7 +63,12 @@ public final class FairShares {
                 most = entry.getValue();
             }
         }
+        return most == 0 ? Holding.NONE : new Holding(name, most, isNearShare(most, free));
+    }
+
+    /** See {@link Holding#isNearShare}. */
+    public static boolean isNearShare(long held, long free) {
         // It may have three quarters of its own part and the free one. 80 % of that is reached at a ratio of 3 to 2.
-        return most == 0 ? Holding.NONE : new Holding(name, most, most / 3.0 >= free / 2.0);
+        return held / 3.0 >= free / 2.0;
     }
 }

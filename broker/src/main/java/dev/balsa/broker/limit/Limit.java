@@ -123,4 +123,9 @@ public enum Limit {
         return Failure.of(reason, cause + " (limit " + id() + " in `balsa cluster limits`); " + remedy)
                 .with(METADATA_KEY, id());
     }
+
+    /** Like {@link #failure}, for a holder that may not have more although the limit has room for others. */
+    public Failure overShare(ErrorReason reason, String holder) {
+        return failure(reason, holder + " would exceed its fair share, and the rest is kept for other principals");
+    }
 }

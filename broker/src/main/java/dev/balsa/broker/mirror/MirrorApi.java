@@ -96,7 +96,7 @@ public final class MirrorApi {
                 }
             };
             return broker.controller()
-                    .read(context.timeoutNanos())
+                    .read(context)
                     .thenCompose(image -> idIfEmpty(context, image.topic(name)))
                     .thenCompose(emptyId -> {
                         var command = new ControllerCommand.PutMirror(checked, emptyId.orElse(null));
@@ -162,7 +162,7 @@ public final class MirrorApi {
         return broker.access().serve(context, access -> {
             CompletableFuture<MetadataImage> read = request.getAllowStale()
                     ? CompletableFuture.completedFuture(broker.metadata().image())
-                    : broker.controller().read(context.timeoutNanos());
+                    : broker.controller().read(context);
             return read.thenApplyAsync(image -> page(access, image, request), broker.executor());
         });
     }

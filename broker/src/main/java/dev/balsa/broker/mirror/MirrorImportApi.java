@@ -79,7 +79,7 @@ public final class MirrorImportApi {
                     .thenComposeAsync(
                             isCurrent -> isCurrent
                                     ? Futures.attempt(() ->
-                                            groups.submit(resolve(request), request.getSerializedSize(), deadlineNanos))
+                                            groups.submit(access.owner(), resolve(request), request.getSerializedSize(), deadlineNanos))
                                     : Futures.failed(Failures.noLeader(
                                             "the active controller cannot confirm that the topics are still mirrors")),
                             broker.executor())
@@ -135,7 +135,7 @@ public final class MirrorImportApi {
             requireTopicRights(access, request.getTopic());
             GroupName.check(group);
             return broker.controller()
-                    .read(context.timeoutNanos())
+                    .read(context)
                     .thenCompose(image -> Futures.attempt(() -> requireUnused(context, image, request)))
                     .thenCompose(_ -> groupTypes.requireNoConsumerGroup(group, context.timeoutNanos()))
                     .thenCompose(_ -> groupTypes.requireNoShareMembers(group, context.timeoutNanos()))

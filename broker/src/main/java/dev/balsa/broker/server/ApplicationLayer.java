@@ -105,7 +105,7 @@ record ApplicationLayer(
         var partitions = new PartitionRouter(brokerId, leaders, machines.replicas, observer);
         var groups = new GroupRouter(brokerId, groupTopic, leaders, machines.coordinators, threads.calls());
         var groupTypes = new GroupTypes(groups, peers.control, clock);
-        var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
+        var controller = new ControllerRouter(brokerId, machines.controller, leaders, access, clock);
         var positions = new PartitionPositions(partitions, peers.control, context.wallClock(), clock);
         var producerIds = new CheckedProducerIds(
                 new ProducerIdBlocks(control.controller, storage.self()),

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.access;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -145,11 +146,19 @@ public final class Access {
 
     /**
      * The holder of state that the request creates and that outlives its connection. Without authorization, that of
-     * anonymous clients is {@link dev.balsa.broker.limit.FairShares#ANONYMOUS}, which no share limits.
+     * anonymous clients is {@link FairShares#ANONYMOUS}, which no share limits.
      */
     public String owner() {
         String name = context.principal().name();
         return isRestricted() ? Holder.of(name, "").name() : name;
+    }
+
+    /**
+     * Like {@link #owner}, for what the request creates in the metadata. No share limits an administrator: a principal
+     * that may alter the cluster, and with it the ACLs.
+     */
+    public String metadataOwner() {
+        return allows(AclOperation.ALTER, Resource.CLUSTER) ? FairShares.ANONYMOUS : owner();
     }
 
     public RequestContext context() {

@@ -147,6 +147,11 @@ public final class AccessControl implements MetadataListener {
         return mayUseReserve ? holder.asAdministrator() : holder;
     }
 
+    /** Returns {@link Access#metadataOwner} for a request that has been authorized. */
+    public String metadataOwner(RequestContext context) {
+        return new Access(context, current(), enforcement(context.principal()), /* isAudited= */ false, audit).metadataOwner();
+    }
+
     private Enforcement enforcement(Principal principal) {
         // Logging must neither fail a request nor check it against the outdated ACLs of a broker that is catching up.
         boolean isExempt = settings.superUsers().contains(principal.name())

@@ -158,7 +158,7 @@ public final class AdminApi {
                 Resource.topic(name),
                 () -> allowStale
                         ? CompletableFuture.completedFuture(metadata.image())
-                        : controller.read(context.timeoutNanos()));
+                        : controller.read(context));
         return read.thenCompose(image -> {
             TopicImage topic = image.topic(name);
             return topic == null
@@ -175,7 +175,7 @@ public final class AdminApi {
     /** Lists the topics that the principal may describe, sorted by name. */
     public CompletableFuture<ListTopicsResponse> listTopics(RequestContext context, ListTopicsRequest request) {
         return accessControl.serve(context, access -> {
-            return controller.read(context.timeoutNanos()).thenApply(image -> page(access, image, request));
+            return controller.read(context).thenApply(image -> page(access, image, request));
         });
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
@@ -65,7 +66,7 @@ public final class ClassicGroupApi {
         Futures.Start<Optional<Group>> serve = () -> accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(join.group()));
             checkHasMetadata();
-            return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
+            return await(access, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
         });
         return interception.isEnabled()
                 ? interception
@@ -79,7 +80,7 @@ public final class ClassicGroupApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(sync.group()));
             boolean isWithheld = !sync.assignments().isEmpty() && withheld.remove(sync.group());
-            return await(context, isWithheld ? withoutPartitions(sync) : sync, sizeBytes)
+            return await(access, isWithheld ? withoutPartitions(sync) : sync, sizeBytes)
                     .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
         });
     }
@@ -109,7 +110,7 @@ public final class ClassicGroupApi {
             RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) {
         Futures.Start<CoordinatorReply> serve = () -> accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(heartbeat.group()));
-            return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
+            return router.submitInOrder(access, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
         });
         return interception.isEnabled()
                 ? interception
@@ -124,15 +125,16 @@ public final class ClassicGroupApi {
             access.require(AclOperation.READ, Resource.group(remove.group()));
             GroupRequest truncated = new GroupRequest.RemoveMember(
                     remove.group(), remove.memberId(), remove.instanceId(), GroupApi.truncate(remove.cause()));
-            return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+            return router.submit(access.owner(), truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
         });
     }
 
-    private CompletableFuture<CoordinatorReply> await(RequestContext context, GroupRequest request, int sizeBytes) {
+    private CompletableFuture<CoordinatorReply> await(Access access, GroupRequest request, int sizeBytes) {
+ RequestContext context = access.context();
         long deadlineNanos = clock.nanos() + context.timeoutNanos();
         return router.route(request.group(), coordinator -> {
             CompletableFuture<CoordinatorReply> reply = coordinator.submit(
-                    request, context.principal().name(), context.sequence(), sizeBytes, 0, deadlineNanos);
+                    request, access.owner(), context.sequence(), sizeBytes, 0, deadlineNanos);
             context.onCancel(() -> reply.cancel(false));
             return reply;
         });

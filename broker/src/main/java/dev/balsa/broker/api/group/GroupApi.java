@@ -178,8 +178,7 @@ public final class GroupApi {
             return router.route(
                             heartbeat.group(),
                             coordinator -> coordinator.submit(
-                                    authorized,
-                                    context.principal().name(),
+                                    authorized, access.owner(),
                                     context.sequence(),
                                     sizeBytes,
                                     waitMs,
@@ -242,7 +241,7 @@ public final class GroupApi {
                     leave.memberEpoch(),
                     leave.keepPartitions(),
                     truncate(leave.cause()));
-            return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+            return router.submitInOrder(access, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
         });
     }
 
@@ -250,7 +249,7 @@ public final class GroupApi {
     public CompletableFuture<?> delete(RequestContext context, String group) {
         return accessControl.serve(context, access -> {
             access.requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
-            return router.submit(
+            return router.submit(access.owner(), 
                     new GroupRequest.RemoveGroup(group),
                     pending -> pending.of(group).isEmpty(),
                     group.length(),
@@ -262,7 +261,7 @@ public final class GroupApi {
     public CompletableFuture<Description> describe(RequestContext context, String group) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(group));
-            return router.read(
+            return router.read(access.owner(), 
                     group,
                     clock.nanos() + context.timeoutNanos(),
                     (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
@@ -306,7 +305,7 @@ public final class GroupApi {
             int leaderId = router.leader(partition).leaderId();
             if (leaderId == router.brokerId()) {
                 pages.add(orUnreachable(
-                        router.readAll(
+                        router.readAll(access.owner(), 
                                 partition,
                                 clock.nanos() + timeoutNanos,
                                 state -> page(access, state, query, filter, lagWanted)),

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
@@ -37,7 +38,7 @@ public final class GroupFaultApi {
         return Futures.attempt(() -> {
             faults.authorize(context, "ForceRebalance");
             long deadlineNanos = clock.nanos() + context.timeoutNanos();
-            return router.read(name, deadlineNanos, (coordinator, snapshot) -> {
+            return router.read(FairShares.ANONYMOUS, name, deadlineNanos, (coordinator, snapshot) -> {
                 var group = GroupRouter.existing(snapshot.state(), name);
                 boolean hasPartitions = group.members().values().stream()
                         .anyMatch(member -> !member.assigned().isEmpty());
@@ -56,7 +57,7 @@ public final class GroupFaultApi {
         return Futures.attempt(() -> {
             faults.authorize(context, "ExpireMember");
             var remove = new GroupRequest.RemoveMember(group, memberId, "", "session expired by fault injection");
-            return router.submit(remove, REQUEST_BYTES, clock.nanos() + context.timeoutNanos());
+            return router.submit(FairShares.ANONYMOUS, remove, REQUEST_BYTES, clock.nanos() + context.timeoutNanos());
         });
     }
 

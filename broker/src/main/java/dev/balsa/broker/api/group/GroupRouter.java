@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
@@ -42,28 +43,28 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
         GroupName.check(group);
     }
 
-    /** Submits a request that the caller has authorized. */
-    public CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos) {
-        return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
+    /** Submits a request that the caller has authorized. In all methods, {@code owner} is {@link Access#owner}. */
+    public CompletableFuture<CoordinatorReply> submit(String owner, GroupRequest request, int sizeBytes, long deadlineNanos) {
+        return route(request.group(), coordinator -> coordinator.submit(request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos));
     }
 
     /** Submits a request of a member, with its {@link RequestContext#sequence}. */
     CompletableFuture<CoordinatorReply> submitInOrder(
-            RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) {
+            Access client, GroupRequest request, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
                 coordinator -> coordinator.submit(
-                        request, client.principal().name(), client.sequence(), sizeBytes, 0, deadlineNanos));
+                        request, client.owner(), client.context().sequence(), sizeBytes, 0, deadlineNanos));
     }
 
     /** Submits a request after a brief wait for the markers that it depends on. */
     CompletableFuture<CoordinatorReply> submit(
-            GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos) {
+String owner, GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
                 coordinator -> coordinator
                         .awaitMarkers(isStable, deadlineNanos)
-                        .thenCompose(_ -> coordinator.submit(request, sizeBytes, 0, deadlineNanos)));
+                        .thenCompose(_ -> coordinator.submit(request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos)));
     }
 
     /** Processes the result of a linearizable read, off the event loop. */
@@ -72,25 +73,25 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
                 throws FailureException;
     }
 
-    <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) {
-        return read(group, _ -> true, deadlineNanos, reader);
+    <T> CompletableFuture<T> read(String owner, String group, long deadlineNanos, Reader<T> reader) {
+        return read(owner, group, _ -> true, deadlineNanos, reader);
     }
 
     /** Reads after a brief wait for the markers that the result depends on. */
     <T> CompletableFuture<T> read(
-            String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader) {
+String owner, String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader) {
         return route(
                 group,
                 coordinator -> coordinator
                         .awaitMarkers(isStable, deadlineNanos)
-                        .thenCompose(_ -> coordinator.read(group, deadlineNanos))
+                        .thenCompose(_ -> coordinator.read(group, owner, deadlineNanos))
                         .thenComposeAsync(
                                 snapshot -> Futures.attempt(() -> reader.read(coordinator, snapshot)), executor));
     }
 
     /** Reads all groups of one partition of the group topic. */
-    <T> CompletableFuture<T> readAll(int partition, long deadlineNanos, Function<GroupsState, T> reader) {
-        return onReplica(partition, coordinator -> coordinator.read("", deadlineNanos))
+    <T> CompletableFuture<T> readAll(String owner, int partition, long deadlineNanos, Function<GroupsState, T> reader) {
+        return onReplica(partition, coordinator -> coordinator.read("", owner, deadlineNanos))
                 .thenApplyAsync(snapshot -> reader.apply(snapshot.state()), executor);
     }
 

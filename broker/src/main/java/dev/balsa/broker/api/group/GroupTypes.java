@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
@@ -73,7 +74,7 @@ public final class GroupTypes {
 
     /** Fails with {@code NOT_COORDINATOR} on any other broker than the coordinator. */
     private CompletableFuture<GroupType> findLocal(String group, long timeoutNanos) {
-        return router.read(
+        return router.read(FairShares.ANONYMOUS, 
                 group,
                 clock.nanos() + timeoutNanos,
                 (_, snapshot) -> CompletableFuture.completedFuture(GroupType.of(snapshot.state(), group)));

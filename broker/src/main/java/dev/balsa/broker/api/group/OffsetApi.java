@@ -141,7 +141,7 @@ public final class OffsetApi {
                 return CompletableFuture.completedFuture(denials);
             }
             checkUnambiguous(allowed);
-            return router.submit(commit.withOffsets(allowed), sizeBytes, deadlineNanos(context))
+            return router.submit(access.owner(), commit.withOffsets(allowed), sizeBytes, deadlineNanos(context))
                     .thenApply(reply -> Denials.merge(denials, errors(reply), Optional::of));
         });
     }
@@ -179,7 +179,7 @@ public final class OffsetApi {
             return router.route(
                     commit.group(),
                     coordinator ->
-                            coordinator.commitInTransaction(transaction, commit, registrar, sizeBytes, deadlineNanos));
+                            coordinator.commitInTransaction(transaction, commit, access.owner(), registrar, sizeBytes, deadlineNanos));
         });
     }
 
@@ -234,7 +234,7 @@ public final class OffsetApi {
             List<PartitionId> allowed = Denials.allowed(partitions, denials);
             CompletableFuture<List<Fetched>> read = allowed.isEmpty() && !partitions.isEmpty()
                     ? CompletableFuture.completedFuture(List.of())
-                    : read(context, name, allowed, requireStable);
+                    : read(access, name, allowed, requireStable);
             return read.thenApply(fetched -> partitions.isEmpty()
                     ? fetched.stream()
                             .filter(one -> access.mayDescribeTopic(
@@ -249,11 +249,12 @@ public final class OffsetApi {
     }
 
     private CompletableFuture<List<Fetched>> read(
-            RequestContext context, String name, List<PartitionId> partitions, boolean requireStable)
+            Access access, String name, List<PartitionId> partitions, boolean requireStable)
             throws FailureException {
+        RequestContext context = access.context();
         Failures.checkDistinct(partitions);
         Predicate<PendingOffsets> isStable = requireStable ? isStable(name, partitions) : _ -> true;
-        return router.read(name, isStable, deadlineNanos(context), (_, snapshot) -> {
+        return router.read(access.owner(), name, isStable, deadlineNanos(context), (_, snapshot) -> {
             Group group = snapshot.state().group(name);
             Set<PartitionKey> unstable =
                     requireStable ? snapshot.state().pending().of(name).keySet() : Set.of();
@@ -314,16 +315,17 @@ public final class OffsetApi {
             List<PartitionId> allowed = Denials.allowed(partitions, denials);
             return allowed.isEmpty() && !denials.isEmpty()
                     ? CompletableFuture.completedFuture(denials)
-                    : remove(context, group, allowed, sizeBytes)
+                    : remove(access, group, allowed, sizeBytes)
                             .thenApply(errors -> Denials.merge(denials, errors, Optional::of));
         });
     }
 
     private CompletableFuture<List<Optional<Failure>>> remove(
-            RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
+            Access access, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
+        RequestContext context = access.context();
         Failures.checkDistinct(partitions);
         List<GroupOffset> offsets = resolve(null, partitions);
-        return router.submit(
+        return router.submit(access.owner(), 
                         new GroupRequest.RemoveOffsets(group, keys(offsets)),
                         isStable(group, partitions),
                         sizeBytes,
@@ -359,7 +361,7 @@ public final class OffsetApi {
                 access.require(AclOperation.READ, Resource.topic(topic));
             }
             long deadlineNanos = deadlineNanos(context);
-            return router.read(
+            return router.read(access.owner(), 
                     request.getGroup(),
                     isStable(request.getGroup(), List.of()),
                     deadlineNanos,
@@ -383,13 +385,13 @@ public final class OffsetApi {
                         return positions
                                 .find(queries, deadlineNanos)
                                 .thenCompose(found ->
-                                        applyReset(coordinator, request, reset, offsets, found, deadlineNanos));
+                                        applyReset(coordinator, access.owner(), request, reset, offsets, found, deadlineNanos));
                     });
         });
     }
 
     private static CompletableFuture<ResetOffsetsResponse> applyReset(
-            GroupCoordinator coordinator,
+            GroupCoordinator coordinator, String owner,
             ResetOffsetsRequest request,
             OffsetReset reset,
             List<GroupOffset> offsets,
@@ -412,7 +414,7 @@ public final class OffsetApi {
         }
         int sizeBytes = request.getGroup().length() + OFFSET_BYTES * updates.size();
         return coordinator
-                .submit(new GroupRequest.SetOffsets(request.getGroup(), updates), sizeBytes, 0, deadlineNanos)
+                .submit(new GroupRequest.SetOffsets(request.getGroup(), updates), owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos)
                 .thenApply(_ -> response.build());
     }
 
@@ -425,7 +427,7 @@ public final class OffsetApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(name));
             long deadlineNanos = deadlineNanos(context);
-            return router.read(
+            return router.read(access.owner(), 
                     name,
                     deadlineNanos,
                     (_, snapshot) -> measureLag(

@@ -166,8 +166,7 @@ public final class ShareGroupApi {
     public CompletableFuture<?> leave(RequestContext context, String group, String memberId) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(group));
-            return router.submitInOrder(
-                    context,
+            return router.submitInOrder(access,
                     new GroupRequest.ShareLeave(
                             group, memberId, context.principal().name()),
                     group.length() + memberId.length(),
@@ -179,7 +178,7 @@ public final class ShareGroupApi {
     public CompletableFuture<Group> describe(RequestContext context, String name) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(name));
-            return router.read(name, deadlineNanos(context), (_, snapshot) -> {
+            return router.read(access.owner(), name, deadlineNanos(context), (_, snapshot) -> {
                 Group group = shareGroup(snapshot.state(), name);
                 if (!group.isShare() && !metadata.image().queues().hasGroup(name)) {
                     throw new FailureException(
@@ -200,7 +199,7 @@ public final class ShareGroupApi {
     public CompletableFuture<Boolean> checkChange(RequestContext context, String name, AclOperation operation) {
         return accessControl.serve(context, access -> {
             access.require(operation, Resource.group(name));
-            return router.read(name, deadlineNanos(context), (_, snapshot) -> {
+            return router.read(access.owner(), name, deadlineNanos(context), (_, snapshot) -> {
                 Group group = shareGroup(snapshot.state(), name);
                 if (group.isShare()) {
                     throw GroupErrors.notEmpty(group);
@@ -227,7 +226,7 @@ public final class ShareGroupApi {
             int partitions = router.partitions();
             List<Integer> local = router.localPartitions();
             return Futures.all(local.stream()
-                            .map(partition -> router.readAll(
+                            .map(partition -> router.readAll(access.owner(), 
                                     partition,
                                     deadlineNanos(context),
                                     state -> state.groups().resident().stream()

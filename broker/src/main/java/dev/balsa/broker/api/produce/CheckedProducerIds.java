@@ -33,6 +33,11 @@ public final class CheckedProducerIds implements ProducerIds {
     }
 
     @Override
+    public CompletableFuture<Long> next(String owner) {
+        return serials.next(owner).thenApply(this::id);
+    }
+
+    @Override
     public boolean isIssued(long id) {
         long serial = serial(id);
         return serial > 0 && serial < MAX_SERIAL && id == id(serial);

@@ -151,7 +151,7 @@ public final class ProduceApi {
             if (!access.mayDescribeSomeTopic()) {
                 access.require(AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
             }
-            return producerIds.next();
+            return producerIds.next(access.owner());
         });
     }
 

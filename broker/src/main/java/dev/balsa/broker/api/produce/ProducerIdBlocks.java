@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.produce;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -17,9 +18,12 @@ import org.jspecify.annotations.Nullable;
 public final class ProducerIdBlocks implements ProducerIds {
     private static final int MAX_WAITING = 10_000;
 
+    private record Waiter(String owner, CompletableFuture<Long> id) {}
+
     private final ControllerLink controller;
     private final ReplicaId self;
-    private final ArrayDeque<CompletableFuture<Long>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+    private final FairShares waitingShares = new FairShares();
     private long nextId;
     private long endId;
     private boolean requestInFlight;
@@ -31,6 +35,11 @@ public final class ProducerIdBlocks implements ProducerIds {
 
     @Override
     public CompletableFuture<Long> next() {
+        return next(FairShares.ANONYMOUS);
+    }
+
+    @Override
+    public CompletableFuture<Long> next(String owner) {
         CompletableFuture<Long> id = new CompletableFuture<>();
         synchronized (this) {
             if (nextId < endId) {
@@ -41,7 +50,11 @@ public final class ProducerIdBlocks implements ProducerIds {
                         Failures.throttled(MAX_WAITING + " producers are waiting for an id; try again in a moment")
                                 .withRetryAfterMs(200));
             }
-            waiting.add(id);
+            if (!waitingShares.admits(owner, 1, MAX_WAITING - waiting.size())) {
+                return Futures.failed(Failures.throttled(owner + " has its fair share of the producers that wait for an id; reuse producers").withRetryAfterMs(200));
+            }
+            waitingShares.add(owner, 1);
+            waiting.add(new Waiter(owner, id));
         }
         requestBlock();
         return id;
@@ -68,7 +81,9 @@ public final class ProducerIdBlocks implements ProducerIds {
             }
             firstId = nextId;
             while (!waiting.isEmpty() && (block == null || nextId < endId)) {
-                served.add(waiting.poll());
+                Waiter waiter = waiting.remove();
+ waitingShares.add(waiter.owner(), -1);
+ served.add(waiter.id());
                 nextId += block == null ? 0 : 1;
             }
         }

@@ -10,6 +10,11 @@ public interface ProducerIds {
     /** Fails with a retriable error if the controller is unavailable or too many callers are waiting. */
     CompletableFuture<Long> next();
 
+    /** Like {@link #next()}, but the owner gets only its fair share of the places for waiting callers. */
+    default CompletableFuture<Long> next(String owner) {
+        return next();
+    }
+
     /** Returns false only if the id was certainly never allocated. */
     default boolean isIssued(long id) {
         return true;

@@ -88,8 +88,7 @@ public final class WriteValidation {
 
     /** Obtains the batch and charges it to the quota, which thus happens only at the partition's leader. */
     Prepared prepare(
-            ProduceApi.Write write,
-            Quotas.Meter meter,
+            ProduceApi.Write write, String owner, Quotas.Meter meter,
             ByteBudget budget,
             CallerAdmission admission,
             PartitionReplica replica,
@@ -112,8 +111,7 @@ public final class WriteValidation {
             if (!BatchValidator.isExpensive(batch, policy)) {
                 return accepted(
                         validator.validate(batch, policy),
-                        write,
-                        admission,
+write, owner, admission,
                         replica,
                         acks,
                         deadlineNanos,
@@ -122,7 +120,7 @@ public final class WriteValidation {
             return new Prepared(
                     true,
                     (pipeline, done) -> validateOnPool(
-                                    batch, budget, policy, write, admission, replica, acks, deadlineNanos, registration)
+                                    batch, budget, policy, write, owner, admission, replica, acks, deadlineNanos, registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -134,8 +132,7 @@ public final class WriteValidation {
             RecordBatch batch,
             ByteBudget budget,
             ProducePolicy policy,
-            ProduceApi.Write write,
-            CallerAdmission admission,
+            ProduceApi.Write write, String owner, CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -149,7 +146,7 @@ public final class WriteValidation {
         }
         try {
             CheckedBatch checked = validator.validate(batch, policy);
-            Prepared accepted = accepted(checked, write, admission, replica, acks, deadlineNanos, registration);
+            Prepared accepted = accepted(checked, write, owner, admission, replica, acks, deadlineNanos, registration);
             return checked.sizeBytes() > 2 * batch.sizeBytes()
                     ? chargeGrowth(accepted, budget, checked.sizeBytes() - batch.sizeBytes())
                     : accepted;
@@ -177,8 +174,7 @@ public final class WriteValidation {
 
     private Prepared accepted(
             CheckedBatch batch,
-            ProduceApi.Write write,
-            CallerAdmission admission,
+            ProduceApi.Write write, String owner, CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -205,7 +201,7 @@ public final class WriteValidation {
                                 write.resume(),
                                 write.acceptsUnknownProducer(),
                                 write.condition().endOffset(),
-                                registration == null ? null : registration.of(replica),
+                                registration == null ? null : registration.of(replica), owner,
                                 observed(write, batch, acks, done))));
     }
 

@@ -23,9 +23,11 @@ public final class ControllerRouter {
     private final int brokerId;
     private final MetadataGroup controller;
     private final KnownLeaders leaders;
+    private final AccessControl accessControl;
     private final MonotonicClock clock;
 
-    public ControllerRouter(int brokerId, MetadataGroup controller, KnownLeaders leaders, MonotonicClock clock) {
+    public ControllerRouter(int brokerId, MetadataGroup controller, KnownLeaders leaders, AccessControl accessControl, MonotonicClock clock) {
+ this.accessControl = accessControl;
         this.brokerId = brokerId;
         this.controller = controller;
         this.leaders = leaders;
@@ -34,12 +36,17 @@ public final class ControllerRouter {
 
     public CompletableFuture<CommandResult> submit(
             RequestContext client, ControllerCommand command, long timeoutNanos) {
-        ControllerCommand conditional = AccessControl.onBehalfOf(client.principal(), command);
-        return route(() -> controller.submit(conditional, clock.nanos() + timeoutNanos))
+        var owned = new ControllerCommand.Owned(accessControl.metadataOwner(client), AccessControl.onBehalfOf(client.principal(), command));
+        return route(() -> controller.submit(owned, clock.nanos() + timeoutNanos))
                 .thenApply(CommandReply::result);
     }
 
-    /** Reads the metadata linearizably. */
+    /** Reads the metadata linearizably, within the client's fair share of the controller's queue. */
+    public CompletableFuture<MetadataImage> read(RequestContext client) {
+        return route(() -> controller.read(accessControl.metadataOwner(client), clock.nanos() + client.timeoutNanos()));
+    }
+
+    /** Reads the metadata linearizably, for a request that needs a right on the cluster. */
     public CompletableFuture<MetadataImage> read(long timeoutNanos) {
         return route(() -> controller.read(clock.nanos() + timeoutNanos));
     }

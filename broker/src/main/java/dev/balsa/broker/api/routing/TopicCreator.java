@@ -16,10 +16,11 @@ import java.time.InstantSource;
  *
  * @param host its IP address, or empty if unknown
  * @param isRestricted whether ACLs apply to it
+ * @param owner see {@link Access#metadataOwner}
  */
-public record TopicCreator(Principal principal, String host, boolean isRestricted) {
+public record TopicCreator(Principal principal, String host, boolean isRestricted, String owner) {
     static TopicCreator of(Access access) {
-        return new TopicCreator(access.context().principal(), access.context().clientHost(), access.isRestricted());
+        return new TopicCreator(access.context().principal(), access.context().clientHost(), access.isRestricted(), access.metadataOwner());
     }
 
     /** Adds the condition that the client may still create the topic when the controller decides. */
@@ -30,7 +31,7 @@ public record TopicCreator(Principal principal, String host, boolean isRestricte
                     requireCreate(image.security(), create.name());
                 },
                 create);
-        return AccessControl.onBehalfOf(principal, allowed);
+        return new ControllerCommand.Owned(owner, AccessControl.onBehalfOf(principal, allowed));
     }
 
     private void requireCreate(SecurityImage security, String topic) throws FailureException {

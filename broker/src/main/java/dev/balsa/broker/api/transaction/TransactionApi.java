@@ -111,7 +111,7 @@ public final class TransactionApi {
             access.require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
             int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
             Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
-            return router.submit(init, deadlineNanos(context)).thenApply(TransactionApi::next);
+            return router.submit(init.by(access.owner()), deadlineNanos(context)).thenApply(TransactionApi::next);
         });
     }
 
@@ -184,7 +184,7 @@ public final class TransactionApi {
             }
             write.validate();
             String name = write.transactionalId();
-            var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs());
+            var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs(), access.owner());
             long deadlineNanos = deadlineNanos(context);
             return router.route(
                     name,
@@ -202,7 +202,7 @@ public final class TransactionApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
             long deadlineNanos = deadlineNanos(context);
-            return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
+            return router.route(transactionalId, coordinator -> coordinator.read(access.owner(), deadlineNanos))
                     .thenComposeAsync(
                             state -> Futures.of(() -> {
                                 TransactionDescription found = TransactionDescriptions.full(
@@ -240,7 +240,7 @@ public final class TransactionApi {
         long pagesBytes = LISTED_BYTES * listed;
         context.memory().reserveListing(pagesBytes);
         for (int partition : local) {
-            pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
+            pages.add(router.onReplica(partition, coordinator -> coordinator.read(access.owner(), clock.nanos() + timeoutNanos))
                     .thenApplyAsync(state -> page(access, partition, state, query, filter), executor));
         }
         if (!localOnly) {

@@ -62,7 +62,7 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
                 .submit(request, OptionalLong.empty(), deadlineNanos)
                 .thenCompose(reply -> reply instanceof TransactionReply.NeedsProducerId
                         ? producerIds
-                                .next()
+                                .next(coordinator.ownerOf(request))
                                 .thenCompose(id -> coordinator.submit(request, OptionalLong.of(id), deadlineNanos))
                         : CompletableFuture.completedFuture(reply));
     }

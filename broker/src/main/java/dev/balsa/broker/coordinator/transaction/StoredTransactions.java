@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import dev.balsa.broker.replication.statemachine.CachedState;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
@@ -37,7 +39,7 @@ public final class StoredTransactions extends CachedState<TransactionsState, Tra
 
     @Override
     protected TransactionsState withTable(TransactionsState state, CachedTable<TransactionalId> ids) {
-        return new TransactionsState(ids);
+        return new TransactionsState(ids, state.holdings());
     }
 
     @Override
@@ -51,11 +53,13 @@ public final class StoredTransactions extends CachedState<TransactionsState, Tra
     @Override
     protected TransactionsState read(StateRows rows, long index) throws IOException {
         CachedTable.Loader<TransactionalId> ids = loader(TransactionsState.WEIGHER);
+        AtomicReference<TransactionHoldings> holdings = new AtomicReference<>(TransactionHoldings.NONE);
         rows.scan(Family.META, table, (_, value) -> {
             TransactionalId id = decode(value);
             ids.add(id.name(), id, id.updatedAtMs());
+ holdings.updateAndGet(before -> before.replace(null, id));
         });
-        return new TransactionsState(ids.build());
+        return new TransactionsState(ids.build(), Objects.requireNonNull(holdings.get()));
     }
 
     @Override

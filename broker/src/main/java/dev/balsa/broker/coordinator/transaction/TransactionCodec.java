@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Ended;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Open;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
@@ -66,7 +67,7 @@ final class TransactionCodec {
         return new TransactionalId(
                 message.getName(),
                 new ProducerEpoch(message.getProducerId(), Short.MAX_VALUE),
-                new Owner("", Short.MAX_VALUE, message.getTimeoutMs(), /* isUnused= */ false),
+                new Owner("", Short.MAX_VALUE, message.getTimeoutMs(), /* isUnused= */ false, FairShares.ANONYMOUS),
                 /* transactionNumber= */ 0,
                 /* updatedAtMs= */ 0,
                 /* open= */ null,
@@ -89,6 +90,9 @@ final class TransactionCodec {
                 .setLatestWrite(message(id.writes().latest()))
                 .setCommittedWrite(message(id.writes().committed()))
                 .addAllBaseOffsets(id.writes().baseOffsets());
+        if (!id.owner().principal().equals(FairShares.ANONYMOUS)) {
+            message.setPrincipal(id.owner().principal());
+        }
         Open open = id.open();
         if (open != null) {
             message.setOpen(StoredOpenTransaction.newBuilder()
@@ -146,7 +150,7 @@ final class TransactionCodec {
                         message.getInstanceId(),
                         (short) message.getFirstEpoch(),
                         message.getTimeoutMs(),
-                        message.getUnused()),
+                        message.getUnused(), message.getPrincipal().isEmpty() ? FairShares.ANONYMOUS : message.getPrincipal()),
                 message.getTransactionNumber(),
                 message.getUpdatedAtMs(),
                 message.hasOpen() ? new Open(open.getStartedAtMs(), groups(open.getParticipantsList())) : null,

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Request;
 import java.util.OptionalLong;
 
@@ -9,7 +10,11 @@ final class TransactionCommand extends Request<TransactionReply> {
     final OptionalLong spareProducerId;
 
     TransactionCommand(TransactionRequest request, OptionalLong spareProducerId, int sizeBytes, long deadlineNanos) {
-        super(sizeBytes, deadlineNanos);
+        this(request, FairShares.ANONYMOUS, spareProducerId, sizeBytes, deadlineNanos);
+    }
+
+    TransactionCommand(TransactionRequest request, String owner, OptionalLong spareProducerId, int sizeBytes, long deadlineNanos) {
+        super(owner, sizeBytes, deadlineNanos);
         this.request = request;
         this.spareProducerId = spareProducerId;
     }

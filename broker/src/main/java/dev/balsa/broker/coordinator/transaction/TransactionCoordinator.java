@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.RecordValues;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionCoordinator extends Coordinator {
     private static final int REQUEST_BYTES = 512;
     private static final int ELEMENT_BYTES = 32;
+
+    /** The requests for all ids that are not in the heap, or do not exist, have one share of the queue. */
+    private static final String UNKNOWN_OWNER = "idle and unknown transactional ids";
 
     /** A record holds the whole state of an id, so few commands per entry also bound the size of an entry. */
     private static final StateMachineRuntime.Options OPTIONS = new StateMachineRuntime.Options(
@@ -109,15 +113,32 @@ public final class TransactionCoordinator extends Coordinator {
             default -> 0;
         };
         TransactionCommand command = new TransactionCommand(
-                request, spareProducerId, REQUEST_BYTES + ELEMENT_BYTES * elements, deadlineNanos);
+                request, ownerOf(request), spareProducerId, REQUEST_BYTES + ELEMENT_BYTES * elements, deadlineNanos);
         command.countRejection(rejections);
         runtime.submit(command);
         return command.reply();
     }
 
+    /** Returns the holder of a request's place in the queue. A partition's leader registers for the id's principal. */
+    public String ownerOf(TransactionRequest request) {
+        return switch (request) {
+            case TransactionRequest.TakeOver takeOver -> takeOver.principal();
+            case TransactionRequest.Import _ -> FairShares.ANONYMOUS;
+            default -> {
+                TransactionalId id = runtime.state().ids().getResident(request.transactionalId());
+                yield id == null ? UNKNOWN_OWNER : id.owner().principal();
+            }
+        };
+    }
+
     /** Reads all ids of this partition, including every change acknowledged before this call. */
     public CompletableFuture<TransactionsState> read(long deadlineNanos) {
-        return runtime.read(state -> state, REQUEST_BYTES, deadlineNanos);
+        return read(FairShares.ANONYMOUS, deadlineNanos);
+    }
+
+    /** @param owner the holder of the read's place in the queue */
+    public CompletableFuture<TransactionsState> read(String owner, long deadlineNanos) {
+        return runtime.read(owner, state -> state, REQUEST_BYTES, deadlineNanos);
     }
 
     /**

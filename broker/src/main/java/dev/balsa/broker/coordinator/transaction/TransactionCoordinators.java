@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.coordinator.transaction.TransactionHoldings.Held;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.limit.HeapAccount;
@@ -45,12 +46,12 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
                 rejections.usage(
                         Limit.TRANSACTIONAL_IDS,
                         fullest(replica -> replica.state().ids().sizes().count()) * partitions,
-                        settings.maxIds() * partitions),
+                        settings.maxIds() * partitions).heldBy(largest(replica -> replica.state().holdings().largest(Held::ids, settings.maxIds() - replica.idCount()), partitions)),
                 rejections
                         .usage(
                                 Limit.TRANSACTION_MEMORY,
                                 fullest(replica -> replica.state().ids().sizes().activeBytes()) * partitions,
                                 settings.maxStateBytes() * partitions)
-                        .orFuller(heap));
+                        .heldBy(largest(replica -> replica.state().holdings().largest(Held::activeBytes, settings.maxStateBytes() - replica.activeBytes()), partitions)).orFuller(heap));
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Done;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.NeedsProducerId;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Next;
@@ -24,6 +25,8 @@ import org.pcollections.TreePSet;
 
 /** Decides the requests that share one log entry. Has no side effects, and a rejected request changes nothing. */
 final class TransactionDecider {
+    private static final int SMALL_HOLDER_DIVISOR = 16;
+
     private final TransactionSettings settings;
     private final long nowMs;
     private final Map<String, TransactionRecord> records = new LinkedHashMap<>();
@@ -74,7 +77,7 @@ final class TransactionDecider {
         if (state.find(id.name()) != null) {
             return new Done(false);
         }
-        checkRoomForId();
+        checkRoomForId(FairShares.ANONYMOUS);
         store(id);
         return new Done(true);
     }
@@ -96,7 +99,7 @@ final class TransactionDecider {
             throw TransactionErrors.fenced(id.name());
         }
         TransactionalId taken =
-                takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare, retiresProducerId);
+                takeOver(init, init.instanceId(), timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }
@@ -114,12 +117,13 @@ final class TransactionDecider {
 
     /** Returns the id with a new owner and a new epoch, or null if that takes a producer id and there is no spare. */
     private @Nullable TransactionalId takeOver(
-            String name, String instanceId, int timeoutMs, OptionalLong spare, boolean retiresProducerId)
+            TransactionRequest.TakeOver request, String instanceId, int timeoutMs, OptionalLong spare, boolean retiresProducerId)
             throws FailureException {
+        String name = request.transactionalId();
         TransactionalId id = state.find(name);
         if (id == null) {
-            checkRoomForId();
-            Owner first = new Owner(instanceId, (short) 0, timeoutMs, true);
+            checkRoomForId(request.principal());
+            Owner first = new Owner(instanceId, (short) 0, timeoutMs, true, request.principal());
             return spare.isEmpty() ? null : TransactionalId.create(name, spare.getAsLong(), first);
         }
         ProducerEpoch next = retiresProducerId ? firstEpochOf(spare) : successor(id.producer(), spare);
@@ -131,16 +135,24 @@ final class TransactionDecider {
                 id.ended() != null && id.ended().outcome() == Outcome.COMMITTED && !id.keptEpoch() ? id.ended() : null;
         return id.end(Outcome.ABORTED, next)
                 .withEnded(kept)
-                .withOwner(new Owner(instanceId, next.epoch(), timeoutMs, true));
+                .withOwner(new Owner(instanceId, next.epoch(), timeoutMs, true, request.principal()));
     }
 
-    private void checkRoomForId() throws FailureException {
-        if (state.ids().sizes().count() >= settings.maxIds()) {
+    private void checkRoomForId(String principal) throws FailureException {
+        long freeIds = settings.maxIds() - state.ids().sizes().count();
+        if (freeIds <= 0) {
             throw TransactionErrors.tooManyIds();
         }
-        if (state.ids().sizes().idleBytes()
-                >= (settings.isHeapShort().getAsBoolean() ? settings.maxStateBytes() / 4 : settings.maxStateBytes())
-                        + settings.cacheBytes()) {
+        long heldIds = state.holdings().of(principal).ids();
+        if (FairShares.headroom(heldIds + 1) > freeIds - 1) {
+            throw TransactionErrors.overIdShare(principal);
+        }
+        long unsavedBytes = state.ids().sizes().idleBytes() - settings.cacheBytes();
+        long maxUnsavedBytes =
+                settings.isHeapShort().getAsBoolean() ? settings.maxStateBytes() / 4 : settings.maxStateBytes();
+        // Assumes that all ids of the principal are unsaved, so one with few ids gets past a flood of another.
+        long ownBytes = Math.clamp(unsavedBytes, 0, heldIds * TransactionalId.BASE_BYTES);
+        if (FairShares.headroom(ownBytes) >= maxUnsavedBytes - unsavedBytes) {
             throw TransactionErrors.awaitingCheckpoint();
         }
     }
@@ -186,6 +198,7 @@ final class TransactionDecider {
         if (state.ids().sizes().activeBytes() / 2 >= settings.maxStateBytes()) {
             throw TransactionErrors.full();
         }
+        checkGrowth(grown);
         store(grown);
         return new Registered(grown.transactionNumber());
     }
@@ -200,7 +213,25 @@ final class TransactionDecider {
                 || settings.isHeapShort().getAsBoolean()) {
             throw TransactionErrors.full();
         }
+        String principal = id.owner().principal();
+        if (FairShares.headroom(state.holdings().of(principal).activeBytes()) > freeBytes()) {
+            throw TransactionErrors.overMemoryShare(principal);
+        }
         return id.begin(nowMs);
+    }
+
+    /** The begun transactions of a large holder may use half of its headroom, and leave the rest to new ones. */
+    private void checkGrowth(TransactionalId id) throws FailureException {
+        String principal = id.owner().principal();
+        long heldBytes = state.holdings().of(principal).activeBytes();
+        if (heldBytes > settings.maxStateBytes() / SMALL_HOLDER_DIVISOR
+                && FairShares.headroom(heldBytes) / 2 > freeBytes()) {
+            throw TransactionErrors.overMemoryShare(principal);
+        }
+    }
+
+    private long freeBytes() {
+        return settings.maxStateBytes() - state.ids().sizes().activeBytes();
     }
 
     private TransactionReply end(TransactionRequest.End end, OptionalLong spare) throws FailureException {
@@ -289,7 +320,7 @@ final class TransactionDecider {
             // Attempts share the transaction. Their batches have equal sequences, so the partitions deduplicate them.
             return new Next(id.producer());
         }
-        TransactionalId taken = takeOver(name, "", timeoutMs, spare, retiresProducerId);
+        TransactionalId taken = takeOver(begin, "", timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }

@@ -79,6 +79,17 @@ final class TransactionErrors {
                 .toException();
     }
 
+    static FailureException overMemoryShare(String principal) {
+        return Limit.TRANSACTION_MEMORY
+                .overShare(ErrorReason.THROTTLED, principal)
+                .withRetryAfterMs(FULL_RETRY_MS)
+                .toException();
+    }
+
+    static FailureException overIdShare(String principal) {
+        return Limit.TRANSACTIONAL_IDS.overShare(ErrorReason.LIMIT_EXCEEDED, principal).toException();
+    }
+
     static FailureException tooManyIds() {
         return Limit.TRANSACTIONAL_IDS
                 .failure(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -12,6 +13,11 @@ import org.jspecify.annotations.Nullable;
 public sealed interface TransactionRequest {
     String transactionalId();
 
+    /** A request that takes over its id, which then counts to the principal's fair share. */
+    sealed interface TakeOver extends TransactionRequest {
+        String principal();
+    }
+
     /**
      * Aborts the open transaction and fences earlier producers.
      *
@@ -23,9 +29,17 @@ public sealed interface TransactionRequest {
             String transactionalId,
             int timeoutMs,
             String instanceId,
-            @Nullable ProducerEpoch current) implements TransactionRequest {
+            @Nullable ProducerEpoch current, String principal) implements TakeOver {
+        public Init(String transactionalId, int timeoutMs, String instanceId, @Nullable ProducerEpoch current) {
+            this(transactionalId, timeoutMs, instanceId, current, FairShares.ANONYMOUS);
+        }
+
         public Init(String transactionalId, int timeoutMs, String instanceId) {
             this(transactionalId, timeoutMs, instanceId, null);
+        }
+
+        public Init by(String caller) {
+            return new Init(transactionalId, timeoutMs, instanceId, current, caller);
         }
     }
 
@@ -63,7 +77,7 @@ public sealed interface TransactionRequest {
      *
      * @param timeoutMs 0 for the default
      */
-    record BeginWrite(String transactionalId, WriteRequestId request, int timeoutMs) implements TransactionRequest {}
+    record BeginWrite(String transactionalId, WriteRequestId request, int timeoutMs, String principal) implements TakeOver {}
 
     /** @param baseOffsets of the writes, to commit; null to abort */
     record EndWrite(

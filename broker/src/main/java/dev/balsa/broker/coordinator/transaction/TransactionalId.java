@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.RaftGroupId;
@@ -27,7 +28,7 @@ public record TransactionalId(
         @Nullable Ended ended,
         List<PendingMarker> markers,
         Writes writes) {
-    private static final int BASE_BYTES = 640;
+    static final int BASE_BYTES = 640;
     private static final int MARKER_BYTES = 256;
     private static final int ELEMENT_BYTES = 64;
 
@@ -36,8 +37,9 @@ public record TransactionalId(
      *
      * @param firstEpoch the lowest epoch of the current producer id that it was given
      * @param isUnused whether it has neither begun nor ended a transaction
+     * @param principal to whose fair share the id counts
      */
-    public record Owner(String instanceId, short firstEpoch, int timeoutMs, boolean isUnused) {}
+    public record Owner(String instanceId, short firstEpoch, int timeoutMs, boolean isUnused, String principal) {}
 
     /** @param startedAtMs the coordinator's wall clock */
     public record Open(long startedAtMs, TreePSet<RaftGroupId> participants) {}
@@ -103,7 +105,7 @@ public record TransactionalId(
 
     private Owner used(ProducerEpoch next) {
         short firstEpoch = next.producerId() == producer.producerId() ? owner.firstEpoch() : 0;
-        return new Owner(owner.instanceId(), firstEpoch, owner.timeoutMs(), false);
+        return new Owner(owner.instanceId(), firstEpoch, owner.timeoutMs(), false, owner.principal());
     }
 
     TransactionalId withOwner(Owner changed) {
@@ -155,6 +157,7 @@ public record TransactionalId(
     long sizeBytes() {
         return BASE_BYTES
                 + 2L * name.length()
+ + (owner.principal().equals(FairShares.ANONYMOUS) ? 0 : owner.principal().length())
                 + (long) MARKER_BYTES * markers.size()
                 + (long) ELEMENT_BYTES
                         * (participants()

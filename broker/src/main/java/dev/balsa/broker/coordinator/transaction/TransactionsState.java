@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * The immutable state of one partition of the transactions topic.
  *
  * @param ids by name; those with an open transaction or a pending marker are always in the heap
+ * @param holdings derived from the ids
  */
-public record TransactionsState(CachedTable<TransactionalId> ids) {
+public record TransactionsState(CachedTable<TransactionalId> ids, TransactionHoldings holdings) {
     static final CachedTable.Weigher<TransactionalId> WEIGHER = new CachedTable.Weigher<>() {
         @Override
         public long sizeBytes(TransactionalId id) {
@@ -22,7 +23,7 @@ public record TransactionsState(CachedTable<TransactionalId> ids) {
             return id.isIdle();
         }
     };
-    static final TransactionsState EMPTY = new TransactionsState(CachedTable.empty(WEIGHER));
+    static final TransactionsState EMPTY = new TransactionsState(CachedTable.empty(WEIGHER), TransactionHoldings.NONE);
 
     @Nullable
     TransactionalId find(String name) {
@@ -47,7 +48,7 @@ public record TransactionsState(CachedTable<TransactionalId> ids) {
     }
 
     TransactionsState apply(TransactionRecord record) {
-        return new TransactionsState(
-                ids.with(record.name(), record instanceof TransactionRecord.Stored(TransactionalId id) ? id : null));
+        TransactionalId after = record instanceof TransactionRecord.Stored(TransactionalId id) ? id : null;
+        return new TransactionsState(ids.with(record.name(), after), holdings.replace(find(record.name()), after));
     }
 }

@@ -1,5 +1,10 @@
 package dev.balsa.broker.partition.produce;
 
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+import dev.balsa.broker.limit.Holding;
+import dev.balsa.broker.limit.GrowthShares;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
@@ -16,6 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class AbortedMemory {
     private static final long RETRY_MS = 1_000;
 
+    /** What an aborted transaction takes, typically. */
+    private static final long TRANSACTION_BYTES = 5;
+
     /** One partition cannot take the whole budget. */
     private static final int PARTITION_DIVISOR = 4;
     /** Partitions with less are never rejected, so that they do not suffer for the others. */
@@ -27,6 +35,7 @@ public final class AbortedMemory {
     private final Set<Share> large = ConcurrentHashMap.newKeySet();
 
     private final Rejections rejections = new Rejections();
+    private final GrowthShares principals = new GrowthShares();
 
     public AbortedMemory(HeapAccount account) {
         this.account = account;
@@ -38,16 +47,26 @@ public final class AbortedMemory {
         long largest = large.stream().mapToLong(share -> share.bytes).max().orElse(0);
         long presentLimitBytes = account.limitBytes();
         long partitionUse = (long) ((double) largest * PARTITION_DIVISOR / limitBytes * presentLimitBytes);
+        Holding holding = large.stream()
+                .map(share -> share.inPartition.largest(share.bytes, limitBytes / PARTITION_DIVISOR))
+                .sorted(Comparator.comparing(Holding::holder))
+                .reduce(principals.largest(account.usedBytes(), presentLimitBytes), Holding::orLarger);
         return rejections.usage(
-                Limit.ABORTED_TRANSACTIONS, Math.max(account.usedBytes(), partitionUse), presentLimitBytes);
+                Limit.ABORTED_TRANSACTIONS, Math.max(account.usedBytes(), partitionUse), presentLimitBytes).heldBy(holding);
     }
 
     /** The part of the budget that one replica uses. Event loop only. */
     public final class Share {
+        private final GrowthShares inPartition = new GrowthShares();
         private volatile long bytes;
 
         public void set(long newBytes) {
             if (newBytes != bytes) {
+                if (newBytes < bytes) {
+                    long usedBytes = account.usedBytes();
+                    principals.shrink(usedBytes, usedBytes + newBytes - bytes);
+                    inPartition.shrink(bytes, newBytes);
+                }
                 account.add(newBytes - bytes);
                 bytes = newBytes;
                 if (newBytes > limitBytes / PARTITION_DIVISOR / 2) {
@@ -58,18 +77,30 @@ public final class AbortedMemory {
             }
         }
 
-        /** Returns and counts the error for a new transaction while the budget {@link #isExhausted}. */
-        Failure reject() {
-            return rejections.count(Limit.ABORTED_TRANSACTIONS
-                    .failure(
-                            ErrorReason.THROTTLED,
-                            "this partition retains too many aborted transactions to begin another; if it is compacted, lower its max.compaction.lag.ms")
-                    .withRetryAfterMs(RETRY_MS));
+        /** Notes that a transaction of the owner was aborted. */
+        void onAborted(String owner) {
+            if (!owner.equals(FairShares.ANONYMOUS)) {
+                inPartition.add(owner, TRANSACTION_BYTES);
+                principals.add(owner, TRANSACTION_BYTES);
+            }
         }
 
-        boolean isExhausted() {
-            return bytes >= limitBytes / PARTITION_DIVISOR
-                    || (bytes > limitBytes / GUARANTEED_DIVISOR && account.isExhausted());
+        /** Returns null if the owner may begin a transaction in the partition. Otherwise counts the error. */
+        @Nullable
+        Failure check(String owner) {
+            long maxBytes = limitBytes / PARTITION_DIVISOR;
+            boolean hasFew = bytes <= limitBytes / GUARANTEED_DIVISOR;
+            Failure failure = null;
+            if (bytes >= maxBytes || (!hasFew && account.isExhausted())) {
+                failure = Limit.ABORTED_TRANSACTIONS.failure(
+                        ErrorReason.THROTTLED,
+                        "this partition retains too many aborted transactions to begin another; if it is compacted, lower its max.compaction.lag.ms");
+            } else if (!hasFew
+                    && !(inPartition.admits(owner, 0, bytes, maxBytes)
+                            && principals.admits(owner, 0, account.usedBytes(), account.limitBytes()))) {
+                failure = Limit.ABORTED_TRANSACTIONS.overShare(ErrorReason.THROTTLED, owner);
+            }
+            return failure == null ? null : rejections.count(failure.withRetryAfterMs(RETRY_MS));
         }
     }
 }

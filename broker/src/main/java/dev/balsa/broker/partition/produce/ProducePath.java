@@ -396,6 +396,13 @@ public final class ProducePath {
                 && deduplicator.isNew(write);
     }
 
+    /** Returns null unless the write's producer is new to the partition, and the broker has no room for it. */
+    private @Nullable Failure admitProducer(ProduceWrite write) {
+        return producerBudget.concerns(write.owner()) && deduplicator.isUnknown(write.batch().producerId())
+                ? producerBudget.admit(write.owner(), write.batch().isTransactional())
+                : null;
+    }
+
     /** @return whether the batch was accepted for the log */
     private boolean decide(ProduceWrite write, List<Accepted> accepted, List<Retry> retries) {
         if (!write.batch().isIdempotent()) {
@@ -403,12 +410,13 @@ public final class ProducePath {
             return true;
         }
         switch (deduplicator.decide(write)) {
-            case ProducerDeduplicator.Decision.Append()
-            when producerBudget.isExhausted()
-                    && deduplicator.isUnknown(write.batch().producerId()) ->
-                PendingProduces.reject(write, producerBudget.reject());
             case ProducerDeduplicator.Decision.Append() -> {
-                gate.propose(write.batch());
+                Failure noRoom = admitProducer(write);
+                if (noRoom != null) {
+                    PendingProduces.reject(write, noRoom);
+                    return false;
+                }
+                gate.propose(write);
                 accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
                 return true;
             }
@@ -531,7 +539,7 @@ public final class ProducePath {
                 write.resume(),
                 write.acceptsUnknownProducer(),
                 write.expectedEndOffset(),
-                write.registration(),
+                write.registration(), write.owner(),
                 outcome -> {});
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.limit.FairShares;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param acceptsUnknownProducer whether a producer without state in the partition may start at any sequence
  * @param expectedEndOffset if present, the only offset that the first record may get
  * @param registration present exactly if the batch is transactional
+ * @param owner the principal to whose fair share a new producer or transaction counts
  * @param done called exactly once, on the event loop; must not block
  */
 public record ProduceWrite(
@@ -26,6 +28,7 @@ public record ProduceWrite(
         boolean acceptsUnknownProducer,
         OptionalLong expectedEndOffset,
         @Nullable Registration registration,
+ String owner,
         Consumer<ProduceOutcome> done) {
     public ProduceWrite {
         if (batch.isTransactional() != (registration != null)) {
@@ -51,7 +54,7 @@ public record ProduceWrite(
                 resume,
                 false,
                 OptionalLong.empty(),
-                registration,
+                registration, FairShares.ANONYMOUS,
                 done);
     }
 }

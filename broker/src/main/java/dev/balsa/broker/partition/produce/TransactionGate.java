@@ -42,6 +42,7 @@ final class TransactionGate {
 
     private final CommittedProducers producers;
     private final int maxOpen;
+    private final OpenTransactionShares shares = new OpenTransactionShares();
     private final AbortedMemory.Share abortedMemory;
     private final Executor loop;
     private final Runnable onRegistration;
@@ -91,13 +92,15 @@ final class TransactionGate {
         }
         return switch (outcome.join()) {
             case Registration.Outcome.Rejected(Failure failure) -> reject(batch, state, failure);
-            case Registration.Outcome.Registered registered -> decideFirst(batch, state, registered);
+            case Registration.Outcome.Registered registered -> decideFirst(write, state, registered);
         };
     }
 
     /** Notes a batch that is about to be proposed, so that later checks see it. */
-    void propose(CheckedBatch batch) {
+    void propose(ProduceWrite write) {
+        CheckedBatch batch = write.batch();
         if (batch.isTransactional()) {
+            shares.onOpened(batch.producerId(), write.owner());
             // The position is not known yet, and no check depends on it.
             proposed.put(
                     batch.producerId(), current(batch.producerId()).afterBatch((short) batch.producerEpoch(), 0, 0, 0));
@@ -119,6 +122,10 @@ final class TransactionGate {
 
     /** Adds an uncommitted marker. Call it in log order. */
     void onMarker(TransactionMarker marker, Entry entry) {
+        String owner = shares.onEnded(marker.producerId());
+        if (!marker.isCommit()) {
+            abortedMemory.onAborted(owner);
+        }
         tail.put(
                 marker.producerId(),
                 current(marker.producerId()).afterMarker(marker, entry.index(), EntryFrame.appendTimeMs(entry)));
@@ -131,12 +138,14 @@ final class TransactionGate {
 
     /** Discards the tail, which the next leader may truncate. */
     void dropTail() {
+        shares.clear();
         tail.clear();
         proposed.clear();
     }
 
     private Decision decideFirst(
-            CheckedBatch batch, TransactionState state, Registration.Outcome.Registered registered) {
+            ProduceWrite write, TransactionState state, Registration.Outcome.Registered registered) {
+        CheckedBatch batch = write.batch();
         OpenTransaction open = state.open();
         if (state.hasEnded(batch.producerEpoch(), registered.transactionNumber())
                 || (open != null && open.producerEpoch() > batch.producerEpoch())) {
@@ -151,10 +160,16 @@ final class TransactionGate {
             // The transaction's marker may have come and been forgotten. A retry registers again.
             return new Decision.Reject(ProducePath.throttled("too many transactions ended while the batch waited"));
         }
-        if (committed.openCount() + tail.size() + proposed.size() >= maxOpen) {
+        int openCount = committed.openCount() + tail.size() + proposed.size();
+        if (openCount >= maxOpen) {
             return new Decision.Reject(ProducePath.throttled("this partition has too many open transactions"));
         }
-        return abortedMemory.isExhausted() ? new Decision.Reject(abortedMemory.reject()) : PASS;
+        if (!shares.admits(write.owner(), openCount, maxOpen)) {
+            return new Decision.Reject(ProducePath.throttled(
+                    write.owner() + " has its fair share of this partition's open transactions"));
+        }
+        Failure noRoom = abortedMemory.check(write.owner());
+        return noRoom == null ? PASS : new Decision.Reject(noRoom);
     }
 
     private void await(Registration registration, CompletableFuture<?> outcome) {

@@ -1,5 +1,8 @@
 package dev.balsa.broker.partition.state;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.broker.limit.GrowthShares;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -15,6 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ProducerBudget {
     private static final long RETRY_MS = 50;
 
+    /** The heap of a new row, roughly. */
+    private static final long ROW_BYTES = 256;
+
     private volatile long cacheBytes;
     private volatile long maxResidentBytes;
     private final long maxRows;
@@ -24,6 +30,10 @@ public final class ProducerBudget {
     private final AtomicLong holders = new AtomicLong();
 
     private final Rejections rejections = new Rejections();
+    private final GrowthShares rowShares = new GrowthShares();
+
+    /** Of the heap beyond the cache. */
+    private final GrowthShares unsavedShares = new GrowthShares();
 
     /** @param unsavedBytes the heap beyond the cache for rows that cannot be evicted yet */
     public ProducerBudget(long cacheBytes, long unsavedBytes, long maxRows) {
@@ -54,21 +64,56 @@ public final class ProducerBudget {
         return isOverCache() ? cacheBytes / 2 / Math.max(1, holders.get()) : Long.MAX_VALUE;
     }
 
-    /** Whether a producer that is new to a partition has to be rejected. */
-    public boolean isExhausted() {
-        return rows.get() >= maxRows || residentBytes.get() > maxResidentBytes;
+    /** Whether the owner's new producers must be passed to {@link #admit}. */
+    public boolean concerns(String owner) {
+        return !owner.equals(FairShares.ANONYMOUS) || rows.get() >= maxRows || residentBytes.get() > maxResidentBytes;
     }
 
-    /** Returns and counts the error for a new producer while the budget {@link #isExhausted}. */
-    public Failure reject() {
-        return rejections.count(
-                rows.get() >= maxRows
-                        ? Limit.PRODUCERS.failure(
-                                ErrorReason.LIMIT_EXCEEDED, "the partition's leader has no room for another producer")
-                        : Limit.PRODUCER_MEMORY
-                                .failure(
-                                        ErrorReason.THROTTLED, "new producers arrive faster than the broker saves them")
-                                .withRetryAfterMs(RETRY_MS));
+    /** Charges a producer that is new to a partition to its owner, or returns and counts the error for it. */
+    public @Nullable Failure admit(String owner, boolean isTransactional) {
+        int added = isTransactional ? 2 : 1;
+        Failure failure = checkRows(owner, added);
+        if (failure == null) {
+            failure = checkUnsaved(owner);
+        }
+        if (failure != null) {
+            return rejections.count(failure);
+        }
+        rowShares.add(owner, added);
+        if (isOverCache()) {
+            unsavedShares.add(owner, added * ROW_BYTES);
+        }
+        return null;
+    }
+
+    private @Nullable Failure checkRows(String owner, int added) {
+        long used = rows.get();
+        // The leaders of the partitions that this broker follows can take it beyond the limit.
+        if (rowShares.admitsOverdraft(owner, added, used, maxRows)) {
+            return null;
+        }
+        if (used >= maxRows) {
+            return Limit.PRODUCERS.failure(
+                    ErrorReason.LIMIT_EXCEEDED, "the partition's leader has no room for another producer");
+        }
+        return rowShares.admits(owner, added, used, maxRows)
+                ? null
+                : Limit.PRODUCERS.overShare(ErrorReason.LIMIT_EXCEEDED, owner);
+    }
+
+    private @Nullable Failure checkUnsaved(String owner) {
+        if (residentBytes.get() > maxResidentBytes) {
+            return Limit.PRODUCER_MEMORY
+                    .failure(ErrorReason.THROTTLED, "new producers arrive faster than the broker saves them")
+                    .withRetryAfterMs(RETRY_MS);
+        }
+        return unsavedShares.admits(owner, 0, unsavedBytes(), maxResidentBytes - cacheBytes)
+                ? null
+                : Limit.PRODUCER_MEMORY.overShare(ErrorReason.THROTTLED, owner).withRetryAfterMs(RETRY_MS);
+    }
+
+    private long unsavedBytes() {
+        return Math.max(0, residentBytes.get() - cacheBytes);
     }
 
     long rows() {
@@ -77,8 +122,8 @@ public final class ProducerBudget {
 
     public List<LimitUsage> limits() {
         return List.of(
-                rejections.usage(Limit.PRODUCERS, rows.get(), maxRows),
-                rejections.usage(Limit.PRODUCER_MEMORY, residentBytes.get(), maxResidentBytes));
+                rejections.usage(Limit.PRODUCERS, rows.get(), maxRows).heldBy(rowShares.largest(rows.get(), maxRows)),
+                rejections.usage(Limit.PRODUCER_MEMORY, residentBytes.get(), maxResidentBytes).heldBy(unsavedShares.largest(unsavedBytes(), maxResidentBytes - cacheBytes)));
     }
 
     /** The part of the budgets that one replica uses. Event loop only, except for {@link #isOverShare}. */
@@ -88,11 +133,17 @@ public final class ProducerBudget {
 
         void set(long newBytes, long newCount) {
             if (newBytes != bytes) {
-                residentBytes.addAndGet(newBytes - bytes);
+                long unsaved = residentBytes.getAndAdd(newBytes - bytes) - cacheBytes;
+                if (newBytes < bytes && unsaved > 0) {
+                    unsavedShares.shrink(unsaved, unsaved + newBytes - bytes);
+                }
                 bytes = newBytes;
             }
             if (newCount != count) {
-                rows.addAndGet(newCount - count);
+                long all = rows.getAndAdd(newCount - count);
+                if (newCount < count) {
+                    rowShares.shrink(all, all + newCount - count);
+                }
                 holders.addAndGet(Long.signum(newCount) - Long.signum(count));
                 count = newCount;
             }

@@ -223,7 +223,7 @@ public final class QueueAdminApi {
                             request.getGroup(),
                             request.getTopic(),
                             (image, queues) -> requireNoUnwrittenDeadLetters(context, image, queues)
-                                    .thenCompose(_ -> resolver.delete(queues))))
+                                    .thenCompose(_ -> resolver.delete(context, queues))))
                     .thenApply(_ -> DeleteQueueResponse.getDefaultInstance());
         });
     }

@@ -26,22 +26,22 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
         handlers.add(QueueAdminPeerServiceGrpc.getAddQueueMethod(), (call, request) -> {
             var create = new ControllerCommand.CreateQueue(
                     request.getGroup(), Ids.uuid(request.getTopicId()), request.getStartOffsetsList());
-            return local.submit(create, clock.nanos() + call.timeoutNanos())
+            return local.submit(new ControllerCommand.Owned(request.getOwner(), create), clock.nanos() + call.timeoutNanos())
                     .thenApply(reply -> AddQueueResponse.newBuilder()
                             .setCreated(reply.result() instanceof CommandResult.QueuesChanged(int count) && count > 0)
                             .build());
         });
         handlers.add(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), (call, request) -> {
             var delete = new ControllerCommand.DeleteQueues(request.getQueueIdsList());
-            return local.submit(delete, clock.nanos() + call.timeoutNanos())
+            return local.submit(new ControllerCommand.Owned(request.getOwner(), delete), clock.nanos() + call.timeoutNanos())
                     .thenApply(_ -> RemoveQueuesResponse.getDefaultInstance());
         });
     }
 
     /** Completes with false if the queue existed. */
-    CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets) {
+    CompletableFuture<Boolean> createQueue(String owner, String group, UUID topicId, List<Long> startOffsets) {
         AddQueueRequest request = AddQueueRequest.newBuilder()
-                .setGroup(group)
+                .setOwner(owner).setGroup(group)
                 .setTopicId(Ids.toMessage(topicId))
                 .addAllStartOffsets(startOffsets)
                 .build();
@@ -49,8 +49,8 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
                 .thenApply(AddQueueResponse::getCreated);
     }
 
-    CompletableFuture<?> deleteQueues(List<Long> queueIds) {
-        var request = RemoveQueuesRequest.newBuilder().addAllQueueIds(queueIds).build();
+    CompletableFuture<?> deleteQueues(String owner, List<Long> queueIds) {
+        var request = RemoveQueuesRequest.newBuilder().setOwner(owner).addAllQueueIds(queueIds).build();
         return active.call(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), request);
     }
 }

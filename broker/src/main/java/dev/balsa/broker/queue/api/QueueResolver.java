@@ -1,5 +1,7 @@
 package dev.balsa.broker.queue.api;
 
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataPropagation;
@@ -42,6 +44,8 @@ public final class QueueResolver {
     private final MetadataPropagation propagation;
     private final ScheduledExecutorService timer;
     private final MetadataBarrier barrier;
+    private final AccessControl accessControl;
+    private final FairShares inFlightShares = new FairShares();
     private final Map<Name, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
 
     public QueueResolver(
@@ -51,7 +55,8 @@ public final class QueueResolver {
             StartOffsets startOffsets,
             MetadataBarrier barrier,
             MetadataPropagation propagation,
-            ScheduledExecutorService timer) {
+            AccessControl accessControl, ScheduledExecutorService timer) {
+ this.accessControl = accessControl;
         this.metadata = metadata;
         this.controller = controller;
         this.groupTypes = groupTypes;
@@ -114,14 +119,20 @@ public final class QueueResolver {
                 throw Failures.throttled("this broker is creating too many queues; try again shortly")
                         .toException();
             }
+            String owner = accessControl.metadataOwner(context);
+            if (!inFlightShares.admits(owner, 1, MAX_IN_FLIGHT - inFlight.size())) {
+                throw Failures.throttled(owner + " is creating its fair share of queues; create fewer at once").toException();
+            }
             var name = new Name(group, topic);
             CompletableFuture<Boolean> attempt = new CompletableFuture<>();
             CompletableFuture<Boolean> running = inFlight.putIfAbsent(name, attempt);
             if (running == null) {
+inFlightShares.add(owner, 1);
                 var _ = catchUp()
-                        .thenCompose(image -> Futures.attempt(() -> create(image, name, start)))
+                        .thenCompose(image -> Futures.attempt(() -> create(image, owner, name, start)))
                         .whenComplete((isCreated, thrown) -> {
                             inFlight.remove(name);
+ inFlightShares.add(owner, -1);
                             if (thrown == null) {
                                 attempt.complete(isCreated);
                             } else {
@@ -139,7 +150,7 @@ public final class QueueResolver {
         });
     }
 
-    private CompletableFuture<Boolean> create(MetadataImage image, Name name, QueueStart start)
+    private CompletableFuture<Boolean> create(MetadataImage image, String owner, Name name, QueueStart start)
             throws FailureException {
         Failure restoring = image.backups().restoreInProgress(name.topic());
         TopicImage topic = image.topic(name.topic());
@@ -154,13 +165,13 @@ public final class QueueResolver {
                 : groupTypes.requireNoConsumerGroup(name.group(), STEP_TIMEOUT_NANOS);
         return nameCheck
                 .thenCompose(_ -> startOffsets.ofNewQueue(image, name.group(), topic, start, STEP_TIMEOUT_NANOS))
-                .thenCompose(offsets -> controller.createQueue(name.group(), topic.id(), offsets))
+                .thenCompose(offsets -> controller.createQueue(owner, name.group(), topic.id(), offsets))
                 .thenCompose(isCreated -> publish().thenApply(_ -> isCreated));
     }
 
-    CompletableFuture<?> delete(List<QueueImage> queues) {
+    CompletableFuture<?> delete(RequestContext context, List<QueueImage> queues) {
         return controller
-                .deleteQueues(queues.stream().map(QueueImage::id).toList())
+                .deleteQueues(accessControl.metadataOwner(context), queues.stream().map(QueueImage::id).toList())
                 .thenCompose(_ -> publish())
                 .exceptionallyCompose(thrown -> Futures.failed(forClient(thrown).withOutcomeUnknown()));
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.replication.statemachine.PendingResponses.Response;
@@ -24,6 +25,9 @@ final class CommandPipeline<S, C extends Request<?>, R> {
     private static final long MAX_PENDING_BYTES = 32L << 20;
     private static final long MAX_BATCH_BYTES = 1 << 20;
 
+    /** The part of the queue that principals leave to requests without an owner, such as transaction markers. */
+    private static final int RESERVE_DIVISOR = 16;
+
     /** An uncommitted entry of this term and the state after it. */
     record InFlight<S, R>(long index, Batch<R> batch, S state) {}
 
@@ -38,6 +42,8 @@ final class CommandPipeline<S, C extends Request<?>, R> {
     private final ArrayDeque<C> queue = new ArrayDeque<>();
     private final ArrayDeque<InFlight<S, R>> inFlight = new ArrayDeque<>();
     private final PendingResponses<S> responses;
+    private final FairShares requestShares = new FairShares();
+    private final FairShares byteShares = new FairShares();
 
     /** Null until the first entry of this term is applied. */
     private StateMachine.@Nullable Leader<S, C, R> leader;
@@ -110,13 +116,29 @@ final class CommandPipeline<S, C extends Request<?>, R> {
             request.fail(errors.overloaded());
             return false;
         }
+        String owner = request.owner();
+        if (!owner.equals(FairShares.ANONYMOUS)
+                && !(isFair(requestShares, owner, 1, pendingRequests, options.maxPendingRequests())
+                        && isFair(byteShares, owner, request.sizeBytes(), pendingBytes, MAX_PENDING_BYTES))) {
+            request.fail(errors.overShare(owner));
+            return false;
+        }
+        requestShares.add(owner, 1);
+        byteShares.add(owner, request.sizeBytes());
         pendingRequests++;
         pendingBytes += request.sizeBytes();
         request.onRelease(() -> {
+            requestShares.add(owner, -1);
+            byteShares.add(owner, -request.sizeBytes());
             pendingRequests--;
             pendingBytes -= request.sizeBytes();
         });
         return true;
+    }
+
+    private static boolean isFair(FairShares shares, String owner, long amount, long used, long max) {
+        long free = max - max / RESERVE_DIVISOR - used;
+        return amount <= free && shares.admits(owner, amount, free);
     }
 
     /** Proposes one entry at a time, because the next round must know whether Raft accepted this one. */

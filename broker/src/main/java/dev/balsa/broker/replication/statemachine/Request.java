@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.Rejections;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,7 @@ public class Request<V> {
     /** Deadline of a command that a state machine submits to itself. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
+    private final String owner;
     private final int sizeBytes;
     private final long deadlineNanos;
     private final CompletableFuture<V> reply = new CompletableFuture<>();
@@ -21,12 +23,19 @@ public class Request<V> {
     private @Nullable Rejections rejections;
 
     /**
+     * @param owner the holder of the request's place in the queue
      * @param sizeBytes heap that the request retains; 0 exempts it from event loop backpressure
      * @param deadlineNanos on the broker's monotonic clock
      */
-    protected Request(int sizeBytes, long deadlineNanos) {
+    protected Request(String owner, int sizeBytes, long deadlineNanos) {
+ this.owner = owner;
         this.sizeBytes = sizeBytes;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    /** For a request that no share limits. */
+    protected Request(int sizeBytes, long deadlineNanos) {
+        this(FairShares.ANONYMOUS, sizeBytes, deadlineNanos);
     }
 
     /** Completes on the event loop; fails with {@link dev.balsa.broker.error.FailureException}. */
@@ -46,6 +55,11 @@ public class Request<V> {
     /** Counts this request if a limit rejects it. Call it before the submission. */
     public final void countRejection(Rejections counter) {
         rejections = counter;
+    }
+
+    /** The principal to which the request counts, or {@link FairShares#ANONYMOUS}. */
+    public final String owner() {
+        return owner;
     }
 
     final int sizeBytes() {

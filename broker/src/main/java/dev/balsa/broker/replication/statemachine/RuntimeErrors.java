@@ -23,6 +23,13 @@ record RuntimeErrors(String name) {
         return retriable(ErrorReason.THROTTLED, "is overloaded; nothing was written, retry shortly");
     }
 
+    Failure overShare(String owner) {
+        return retriable(
+                ErrorReason.THROTTLED,
+                "has as many pending requests of " + owner
+                        + " as its fair share allows; nothing was written, send fewer at once");
+    }
+
     Failure noQuorum() {
         return retriable(ErrorReason.QUORUM_LOST, "cannot reach a quorum; check that a majority of its replicas is up");
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
@@ -128,7 +129,12 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
      * @param deadlineNanos on the broker's monotonic clock
      */
     public <V> CompletableFuture<V> read(Function<S, V> query, int sizeBytes, long deadlineNanos) {
-        Request<V> request = new Request<>(sizeBytes, deadlineNanos);
+        return read(FairShares.ANONYMOUS, query, sizeBytes, deadlineNanos);
+    }
+
+    /** @param owner the holder of the read's place in the queue */
+    public <V> CompletableFuture<V> read(String owner, Function<S, V> query, int sizeBytes, long deadlineNanos) {
+        Request<V> request = new Request<>(owner, sizeBytes, deadlineNanos);
         Consumer<S> sender = state -> request.reply().complete(query.apply(state));
         onLeader(request, leader -> leader.read(new PendingResponses.Response<>(request, sender)));
         return request.reply();

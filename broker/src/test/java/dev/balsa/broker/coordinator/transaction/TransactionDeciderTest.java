@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.limit.FairShares;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -324,7 +325,7 @@ class TransactionDeciderTest {
     }
 
     private TransactionReply begin(WriteRequestId request) throws Exception {
-        return decide(new TransactionRequest.BeginWrite(ID, request, 0));
+        return decide(new TransactionRequest.BeginWrite(ID, request, 0, FairShares.ANONYMOUS));
     }
 
     private TransactionReply finish(TransactionIdentity transaction, WriteRequestId request, List<Long> offsets)

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.HashMap;
 import dev.balsa.broker.config.MigrationPolicy;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
@@ -41,6 +42,10 @@ public final class DecisionRound {
     private final long nowMs;
     private final List<GroupRecord> records = new ArrayList<>();
     private final SortedMap<String, List<GroupEvent>> reasons = new TreeMap<>();
+
+    /** For each changed group, the principal that is charged for the record of its rebalance. */
+    private final Map<String, String> rebalancers = new HashMap<>();
+
     private final GroupsState initial;
     private GroupsState state;
     private long subscriptionChars;
@@ -121,13 +126,13 @@ public final class DecisionRound {
         return add(request, FairShares.ANONYMOUS);
     }
 
-    /** @param principal is charged for the group, if no other one is */
+    /** @param principal is charged for what the request adds */
     public Result add(GroupRequest request, String principal) throws FailureException {
         if (hasStaleMembers) {
             throw new FailureException(
                     ErrorReason.THROTTLED, "the coordinator is resetting its groups after a forced recovery; retry");
         }
-        quota.checkLoad(state, request.group());
+        quota.checkLoad(state, request.group(), principal);
         // A group that is loaded but not changed would stay in the heap until some later checkpoint.
         GroupsState before = state;
         Decision decision;
@@ -144,7 +149,11 @@ public final class DecisionRound {
             state = before;
         }
         apply(request, decision);
-        quota.attribute(state, request.group(), principal);
+        quota.attribute(state, request, principal);
+        quota.charge(principal, before, state);
+        if (!decision.records().isEmpty()) {
+            rebalancers.put(request.group(), principal);
+        }
         return new Result(!decision.records().isEmpty(), decision.partFailures());
     }
 
@@ -171,6 +180,7 @@ public final class DecisionRound {
     /** Runs the pending rebalances. No request may be added afterwards. */
     public void finish() {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
+            GroupsState unbalanced = state;
             Group before = initial.group(entry.getKey());
             append(ProtocolChange.downgrade(before, state.group(entry.getKey()), migrationPolicy));
             Group group = state.group(entry.getKey());
@@ -187,6 +197,7 @@ public final class DecisionRound {
                 append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));
                 reconcile(entry.getKey());
             }
+            quota.charge(rebalancers.getOrDefault(entry.getKey(), FairShares.ANONYMOUS), unbalanced, state);
         }
         reasons.clear();
         if (!records.isEmpty() && !hasStaleMembers && catalog.version().isAfter(state.metadataVersion())) {

@@ -1,5 +1,8 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.Objects;
+import dev.balsa.broker.limit.Holding;
+import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -23,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Limits the heap and the storage that the groups of one partition of the group topic take. Over a limit, requests that
  * would add groups, members, subscriptions, offsets or metadata are rejected; existing members keep working. Cached
  * groups without members do not count toward the heap. Measuring the heap visits the whole state, so it is repeated
- * only after enough growth, and that limit may be exceeded by an eighth. Event loop only, except for {@link
- * #usedBytes}.
+ * only after enough growth, and that limit may be exceeded by an eighth. Each principal gets a fair share of
+ * both. Event loop only, except for {@link #usedBytes} and the largest holders.
  */
 public final class GroupsQuota {
     private static final long GROUP_BYTES = Group.BASE_BYTES;
@@ -45,10 +48,18 @@ public final class GroupsQuota {
 
     private final GroupSettings settings;
     private final long limitBytes;
-    /** For each group with members, the first principal with credentials that has used it under this leader. */
-    private final Map<String, String> owners = new HashMap<>();
+    private final GroupOwners owners = new GroupOwners();
+    private final GrowthShares stored = new GrowthShares();
 
-    private FairShares principals = new FairShares();
+    /** Of the groups without members that await their eviction. */
+    private final GrowthShares unsaved = new GrowthShares();
+
+    /** Of the heap, at the last measurement. */
+    private volatile FairShares principals = new FairShares();
+
+    /** The part of the heap whose principals are unknown. */
+    private long inheritedBytes;
+
     private long largestIdleBytes;
     private long grownBytes;
     private long measuredAtMs;
@@ -84,14 +95,11 @@ public final class GroupsQuota {
         if (growth(state, records) == 0) {
             return;
         }
-        // Existing groups may go on growing, up to twice the limit.
-        if (state.groups().sizes().bytes() / (state.group(group) == null ? 1 : 2) >= settings.maxStoredBytes()) {
-            throw Limit.STORED_GROUPS
-                    .failure(ErrorReason.GROUP_FULL, "this group's coordinator has no room for more groups or offsets")
-                    .toException();
-        }
-        String owner = owners.getOrDefault(group, principal);
-        if (grownBytes >= limitBytes / MEASUREMENTS_PER_LIMIT
+        checkStored(state, principal, state.group(group) == null);
+        // Offsets count to the group's principal, whoever commits them.
+        boolean addsOffsets = records.stream().anyMatch(GroupRecord.OffsetsCommitted.class::isInstance);
+        String owner = addsOffsets ? Objects.requireNonNullElse(owners.ofGroup(group), principal) : principal;
+        if (grownBytes >= measurementStepBytes(principal)
                 || ((usedBytes >= limitBytes || isOverShare(owner)) && nowMs - measuredAtMs >= FULL_RECHECK_MS)) {
             measure(state, nowMs);
         }
@@ -104,10 +112,10 @@ public final class GroupsQuota {
                     .toException();
         }
         if (isOverShare(owner)) {
+            // What a new leader has inherited counts only until its members send a heartbeat.
+            boolean isCertain = !principals.admits(owner, 0, limitBytes - usedBytes);
             throw Limit.GROUP_MEMORY
-                    .failure(
-                            ErrorReason.GROUP_FULL,
-                            "the groups of this principal use their fair share of the coordinator's memory")
+                    .overShare(isCertain ? ErrorReason.GROUP_FULL : ErrorReason.THROTTLED, owner)
                     .toException();
         }
         // Not GROUP_FULL, which ends a Kafka consumer: the requests that fill the heap may finish at any moment.
@@ -118,55 +126,125 @@ public final class GroupsQuota {
         }
     }
 
+    private void checkStored(GroupsState state, String principal, boolean isNewGroup) throws FailureException {
+        long bytes = state.groups().sizes().bytes();
+        long maxBytes = settings.maxStoredBytes();
+        stored.observe(bytes);
+        // Existing groups may go on growing, up to twice the limit. That must not keep out the groups of others.
+        if (stored.admitsOverdraft(principal, GROUP_BYTES, bytes, maxBytes)) {
+            return;
+        }
+        if (bytes / (isNewGroup ? 1 : 2) >= maxBytes) {
+            throw Limit.STORED_GROUPS
+                    .failure(ErrorReason.GROUP_FULL, "this group's coordinator has no room for more groups or offsets")
+                    .toException();
+        }
+        if (!stored.admits(principal, 0, bytes, isNewGroup ? maxBytes : 2 * Math.min(maxBytes, Long.MAX_VALUE / 2))) {
+            throw Limit.STORED_GROUPS.overShare(ErrorReason.GROUP_FULL, principal).toException();
+        }
+    }
+
+    /** A principal must not take the room of the others between two measurements. */
+    private long measurementStepBytes(String principal) {
+        long roomBytes = principal.equals(FairShares.ANONYMOUS)
+                ? limitBytes
+                : Math.max(limitBytes - usedBytes, limitBytes / MEASUREMENTS_PER_LIMIT);
+        return roomBytes / MEASUREMENTS_PER_LIMIT;
+    }
+
     /** @throws FailureException {@code THROTTLED} if the group is not in the heap, and too many await their eviction */
-    void checkLoad(GroupsState state, String group) throws FailureException {
-        long unsavedBytes = state.groups().sizes().idleBytes() - settings.cacheBytes() - largestIdleBytes;
-        if (unsavedBytes >= limitBytes / 4
-                && (unsavedBytes >= limitBytes || settings.isHeapShort().getAsBoolean())
-                && !group.isEmpty()
-                && state.groups().getResident(group) == null) {
+    void checkLoad(GroupsState state, String group, String principal) throws FailureException {
+        long unsavedBytes = unsavedBytes(state);
+        // Below this, neither limit nor share applies.
+        if (unsavedBytes <= limitBytes / 8 || group.isEmpty() || state.groups().getResident(group) != null) {
+            return;
+        }
+        long maxBytes = settings.isHeapShort().getAsBoolean() ? limitBytes / 4 : limitBytes;
+        if (unsavedBytes >= maxBytes) {
             throw Limit.GROUP_MEMORY
                     .failure(ErrorReason.THROTTLED, "groups arrive faster than the coordinator saves them")
                     .toException();
         }
-    }
-
-    /** Charges a group with members to the principal, unless it is charged to one already. */
-    void attribute(GroupsState state, String name, String principal) {
-        Group group =
-                principal.equals(FairShares.ANONYMOUS) ? null : state.groups().getResident(name);
-        if (group != null && !group.members().isEmpty()) {
-            owners.putIfAbsent(name, principal);
+        unsaved.observe(unsavedBytes);
+        if (!unsaved.admits(principal, 0, unsavedBytes, maxBytes)) {
+            throw Limit.GROUP_MEMORY.overShare(ErrorReason.THROTTLED, principal).toException();
         }
     }
 
+    private long unsavedBytes(GroupsState state) {
+        return Math.max(0, state.groups().sizes().idleBytes() - settings.cacheBytes() - largestIdleBytes);
+    }
+
+    /** Notes the principal of the group, the member or the producer that an accepted request names. */
+    void attribute(GroupsState state, GroupRequest request, String principal) {
+        owners.attribute(state, request, principal);
+    }
+
+    /** Charges the principal for the stored bytes by which two states differ. */
+    void charge(String principal, GroupsState before, GroupsState after) {
+        if (!before.groups().sizes().equals(after.groups().sizes())) {
+            stored.change(principal, before.groups().sizes().bytes(), after.groups().sizes().bytes());
+            unsaved.change(principal, unsavedBytes(before), unsavedBytes(after));
+        }
+    }
+
+    /** The principal with the most heap. Thread-safe. */
+    public Holding largestInMemory() {
+        return principals.largest(limitBytes - usedBytes);
+    }
+
+    /** The principal that has stored the most under this leader. Thread-safe. */
+    public Holding largestStored(GroupsState state) {
+        return stored.largest(state.groups().sizes().bytes(), settings.maxStoredBytes());
+    }
+
     private boolean isOverShare(String principal) {
-        return !principals.admits(principal, 0, limitBytes - usedBytes);
+        long heldBytes = principals.held(principal);
+        long freeBytes = limitBytes - usedBytes;
+        return heldBytes > 0
+                && FairShares.headroom(GrowthShares.charged(heldBytes, inheritedBytes, freeBytes)) > freeBytes;
     }
 
     private void measure(GroupsState state, long nowMs) {
         largestIdleBytes = 0;
-        principals = new FairShares();
-        Map<String, String> earlierOwners = Map.copyOf(owners);
-        owners.clear();
-        long bytes = pendingBytes(state);
+        inheritedBytes = 0;
+        owners.retain(state);
+        var shares = new FairShares();
+        long bytes = 0;
+        for (Map<PartitionKey, List<Pending>> group : state.pending().byGroup().values()) {
+            long groupBytes = GROUP_BYTES;
+            for (List<Pending> offsets : group.values()) {
+                for (Pending pending : offsets) {
+                    String owner = owners.ofProducer(pending.transaction().producerId());
+                    bytes += count(shares, owner, groupBytes + ENTRY_BYTES + sizeBytes(pending.offset()));
+                    groupBytes = 0;
+                }
+            }
+        }
         for (Group group : state.groups().resident()) {
             if (group.members().isEmpty()) {
                 largestIdleBytes = Math.max(largestIdleBytes, group.sizeBytes());
                 continue;
             }
-            long groupBytes = sizeBytes(group);
-            bytes += groupBytes;
-            String owner = earlierOwners.get(group.name());
-            if (owner != null) {
-                owners.put(group.name(), owner);
-                principals.add(owner, groupBytes);
+            bytes += count(shares, owners.ofGroup(group.name()), group.sizeBytes());
+            for (Map.Entry<String, Member> named : group.members().entrySet()) {
+                bytes += count(shares, owners.ofMember(group.name(), named.getKey()), sizeBytes(named.getValue()));
             }
         }
+        principals = shares;
         // A group is read as a whole, so one that exceeds the cache counts even without members.
         usedBytes = bytes + (largestIdleBytes > settings.cacheBytes() ? largestIdleBytes : 0);
         grownBytes = 0;
         measuredAtMs = nowMs;
+    }
+
+    private long count(FairShares shares, @Nullable String owner, long bytes) {
+        if (owner == null) {
+            inheritedBytes += bytes;
+        } else {
+            shares.add(owner, bytes);
+        }
+        return bytes;
     }
 
     /** Counts records that are about to be applied to the state. */
@@ -292,18 +370,16 @@ public final class GroupsQuota {
     public static long sizeBytes(Group group) {
         long bytes = group.sizeBytes();
         for (Map.Entry<String, Member> named : group.members().entrySet()) {
-            Member member = named.getValue();
-            int partitions = member.assigned().size()
-                    + member.revoking().size()
-                    + member.awaited().size();
-            bytes += sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
-            ClassicMember classic = member.classic();
-            if (classic != null) {
-                bytes += sizeBytes(classic.protocols())
-                        + opaqueBytes(classic.assignment().size());
-            }
+            bytes += sizeBytes(named.getValue());
         }
         return bytes;
+    }
+
+    private static long sizeBytes(Member member) {
+        int partitions = member.assigned().size() + member.revoking().size() + member.awaited().size();
+        long bytes = sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
+        ClassicMember classic = member.classic();
+        return classic == null ? bytes : bytes + sizeBytes(classic.protocols()) + opaqueBytes(classic.assignment().size());
     }
 
     private static long sizeBytes(CommittedOffset offset) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.coordinator.group.decide.DecisionRound;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
@@ -133,7 +134,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 command.checkNotFenced();
                 order.check(command);
                 DecisionRound.Result result = round.add(
-                        incremental.resolve(offeredIds.resolve(command.request()), round.state()), command.principal());
+                        incremental.resolve(offeredIds.resolve(command.request()), round.state()), command.owner());
                 order.onAccepted(command, round.state());
                 return committed -> respond(command, result, committed);
             }
@@ -279,6 +280,16 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     /** The heap that the groups take, as of a few seconds ago. Thread-safe. */
     long usedBytes() {
         return quota.usedBytes();
+    }
+
+    /** Thread-safe. */
+    Holding largestInMemory() {
+        return quota.largestInMemory();
+    }
+
+    /** Thread-safe. */
+    Holding largestStored() {
+        return quota.largestStored(runtime.state());
     }
 
     /** Rebalances the groups whose topics were created, deleted or expanded. The expiry pass checks evicted groups. */

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /** A consumer group request that awaits its response. */
 final class CoordinatorRequest extends Request<CoordinatorReply> {
     private final GroupRequest request;
-    private final String principal;
     private final int sequence;
     private final long maxWaitNanos;
     private final TransactionFence.@Nullable Watch watch;
@@ -30,19 +29,17 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
             int sizeBytes,
             long maxWaitNanos,
             long deadlineNanos) {
-        super(sizeBytes, deadlineNanos);
+        super(principal, sizeBytes, deadlineNanos);
         this.request = request;
-        this.principal = principal;
         this.sequence = sequence;
         this.maxWaitNanos = maxWaitNanos;
         this.watch = null;
     }
 
     CoordinatorRequest(
-            GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
-        super(sizeBytes, deadlineNanos);
+            GroupRequest.CommitInTransaction request, String principal, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
+        super(principal, sizeBytes, deadlineNanos);
         this.request = request;
-        this.principal = FairShares.ANONYMOUS;
         this.sequence = -1;
         this.maxWaitNanos = 0;
         this.watch = watch;
@@ -59,9 +56,6 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
         return request;
     }
 
-    String principal() {
-        return principal;
-    }
 
     int sequence() {
         return sequence;

@@ -32,12 +32,12 @@ public final class Coordinators extends CoordinatorRegistry<GroupCoordinator, St
                 rejections.usage(
                         Limit.STORED_GROUPS,
                         fullest(replica -> replica.state().groups().sizes().bytes()) * partitions,
-                        settings.maxStoredBytes() * partitions),
+                        settings.maxStoredBytes() * partitions).heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestStored), partitions)),
                 rejections
                         .usage(
                                 Limit.GROUP_MEMORY,
                                 fullest(GroupCoordinator::usedBytes) * partitions,
                                 settings.maxStateBytes() * partitions)
-                        .orFuller(heap));
+                        .heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestInMemory), partitions)).orFuller(heap));
     }
 }

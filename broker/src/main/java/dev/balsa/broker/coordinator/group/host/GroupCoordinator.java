@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import java.util.function.Function;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
@@ -130,6 +132,12 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
         return leader == null ? 0 : leader.usedBytes();
     }
 
+    /** Only a leader knows the principals. */
+    Holding holding(Function<ActiveCoordinator, Holding> largest) {
+        ActiveCoordinator leader = active;
+        return leader == null ? Holding.NONE : largest.apply(leader);
+    }
+
     /**
      * Executes a request. The future completes once a quorum has confirmed the result.
      *
@@ -145,7 +153,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     /**
      * Submits a member's request. A join or leave fails with {@code THROTTLED} if a later request has overtaken it.
      *
-     * @param principal is charged for the group, if no other one is
+     * @param principal is charged for the request, and for what it adds
      * @param sequence grows with each request of the member, modulo 2^31; negative if unknown
      */
     public CompletableFuture<CoordinatorReply> submit(
@@ -163,7 +171,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
      */
     public CompletableFuture<CoordinatorReply> commitInTransaction(
             TransactionIdentity transaction,
-            GroupRequest.Commit commit,
+            GroupRequest.Commit commit, String principal,
             TransactionRegistrar registrar,
             int sizeBytes,
             long deadlineNanos) {
@@ -173,7 +181,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
                 .thenCompose(number -> {
                     var request = new GroupRequest.CommitInTransaction(
                             new TransactionKey(transaction.producerId(), number), commit);
-                    var command = new CoordinatorRequest(request, watch, sizeBytes, deadlineNanos);
+                    var command = new CoordinatorRequest(request, principal, watch, sizeBytes, deadlineNanos);
                     return awaitMarkers(pending -> canCompare(request, pending), deadlineNanos)
                             .thenCompose(_ -> {
                                 command.countRejection(rejections);
@@ -242,7 +250,12 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
      * @param name the group for which heartbeat ages are returned
      */
     public CompletableFuture<ReadResult> read(String name, long deadlineNanos) {
-        return runtime.read(
+        return read(name, FairShares.ANONYMOUS, deadlineNanos);
+    }
+
+    /** @param owner the holder of the read's place in the queue */
+    public CompletableFuture<ReadResult> read(String name, String owner, long deadlineNanos) {
+        return runtime.read(owner, 
                 state -> new ReadResult(state, Objects.requireNonNull(active).heartbeatAgeMs(name)),
                 READ_BYTES,
                 deadlineNanos);

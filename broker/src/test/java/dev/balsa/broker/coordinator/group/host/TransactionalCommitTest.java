@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.limit.FairShares;
 import static dev.balsa.broker.coordinator.group.host.CoordinatorFixture.commit;
 import static dev.balsa.broker.coordinator.group.host.CoordinatorFixture.reason;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -111,7 +112,7 @@ class TransactionalCommitTest {
     private CompletableFuture<?> send(Commit commit, CompletableFuture<Long> registered) {
         CompletableFuture<?> reply = fixture.coordinator.commitInTransaction(
                 new TransactionIdentity("id", PRODUCER_ID, (short) 0),
-                commit,
+                commit, FairShares.ANONYMOUS,
                 (_, participants) -> {
                     assertEquals(List.of(CoordinatorFixture.ID), participants);
                     return registered;
