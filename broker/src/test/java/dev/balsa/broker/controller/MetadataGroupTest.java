@@ -389,4 +389,23 @@ class MetadataGroupTest {
         commitAll();
         assertTrue(fatal.getFirst().contains("newer than the log"), fatal.getFirst());
     }
+
+    @Test
+    void pendingReadsOfOnePrincipalLeaveRoomForOthers() {
+        commitAll();
+        group.confirmed = false;
+        List<CompletableFuture<MetadataImage>> reads = new ArrayList<>();
+        for (int i = 0; i < MetadataGroup.OPTIONS.maxPendingRequests(); i++) {
+            reads.add(controller.read("User:greedy", SECOND));
+        }
+        var other = controller.read("User:other", SECOND);
+        group.run();
+        assertTrue(failureOf(reads.getLast()).message().contains("fair share"));
+        assertFalse(other.isDone());
+
+        group.tick(2 * SECOND);
+        var again = controller.read("User:greedy", 10 * SECOND);
+        group.run();
+        assertFalse(again.isDone());
+    }
 }

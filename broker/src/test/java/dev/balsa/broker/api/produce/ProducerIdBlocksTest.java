@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.produce;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.error.Failure;
@@ -104,5 +105,17 @@ class ProducerIdBlocksTest {
             requestId();
         }
         assertEquals(List.of(ErrorReason.THROTTLED), failed);
+    }
+
+    @Test
+    void waitersOfOnePrincipalLeaveRoomForOthers() {
+        int waiting = 0;
+        while (!ids.next("User:greedy").isDone()) {
+            waiting++;
+        }
+        assertEquals(7_500, waiting);
+        assertFalse(ids.next("User:other").isDone());
+        controller.requests.getFirst().complete(new ControllerLink.IdBlock(100, 10));
+        assertFalse(ids.next("User:greedy").isDone());
     }
 }

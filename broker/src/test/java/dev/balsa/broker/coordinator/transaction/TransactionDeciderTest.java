@@ -371,4 +371,37 @@ class TransactionDeciderTest {
         assertEquals(
                 reason, assertThrows(FailureException.class, request).failure().reason());
     }
+
+    private TransactionIdentity initBy(String principal, String name) throws Exception {
+        ProducerEpoch producer = ((Next) decide(new TransactionRequest.Init(name, 0, "").by(principal))).producer();
+        return new TransactionIdentity(name, producer.producerId(), producer.epoch());
+    }
+
+    @Test
+    void transactionsThatParticipantsBeginCountToThePrincipalOfTheirId() throws Exception {
+        settings = new TransactionSettings(
+                100_000, 1_000, /* maxStateBytes= */ 50_000, /* maxIds= */ 1_000, /* cacheBytes= */ 9_999, () -> false);
+        List<TransactionIdentity> begun = new ArrayList<>();
+        FailureException full = assertThrows(FailureException.class, () -> {
+            while (begun.size() < 100) {
+                begun.add(initBy("User:greedy", "greedy-" + begun.size()));
+                register(begun.getLast(), 1);
+            }
+        });
+        assertTrue(full.failure().message().contains("User:greedy would exceed its fair share"), full::getMessage);
+        register(begun.getFirst(), 2);
+        assertFails(ErrorReason.THROTTLED, () -> {
+            for (int partition = 3; partition < 1_000; partition++) {
+                register(begun.getFirst(), partition);
+            }
+        });
+        register(initBy("User:other", "other"), 1, 2, 3);
+
+        long heldIds = state.holdings().of("User:greedy").ids();
+        initBy("User:other", "greedy-0");
+        assertEquals(heldIds - 1, state.holdings().of("User:greedy").ids());
+        assertEquals(
+                state.ids().sizes().activeBytes(),
+                state.holdings().of("User:greedy").activeBytes() + state.holdings().of("User:other").activeBytes());
+    }
 }

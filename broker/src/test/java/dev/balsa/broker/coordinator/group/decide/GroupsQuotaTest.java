@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.function.IntFunction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -186,5 +187,69 @@ class GroupsQuotaTest {
         }
         coordinator.nowMs += 1_000;
         assertTrue(coordinator.handle(TestCoordinator.join("m", "orders")).writes());
+    }
+
+    private static GroupRequest join(String group, String memberId) {
+        return Copy.of(TestCoordinator.join(memberId, "orders")).with(GroupRequest.Heartbeat::group, group).build();
+    }
+
+    private void fillShare(String principal, IntFunction<GroupRequest> request) {
+        FailureException full = assertThrows(FailureException.class, () -> {
+            for (int i = 0; i < 1_000; i++) {
+                coordinator.handle(request.apply(i), principal);
+            }
+        });
+        assertTrue(full.failure().message().contains(principal + " would exceed its fair share"), full::getMessage);
+    }
+
+    private void lead() {
+        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT).with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4).build());
+    }
+
+    @Test
+    void membersCountToTheirOwnPrincipalInTheGroupOfAnother() throws FailureException {
+        lead();
+        coordinator.handle(join("shared", "first"), "User:other");
+        fillShare("User:greedy", i -> join("shared", "m" + i));
+        assertEquals("User:greedy", coordinator.quota.largestInMemory().holder());
+        coordinator.handle(join("shared", "second"), "User:other");
+    }
+
+    @Test
+    void pendingOffsetsCountToTheirPrincipal() throws FailureException {
+        lead();
+        fillShare("User:greedy", i -> inTransaction(1, commit(i, 1)));
+        coordinator.handle(join("other", "m"), "User:other");
+    }
+
+    @Test
+    void failoversDoNotGiveASilentPrincipalTheRestOfTheHeap() throws FailureException {
+        for (int term = 0; term < 4; term++) {
+            lead();
+            String prefix = term + "-";
+            fillShare("User:greedy", i -> join(prefix + i, "m"));
+        }
+        assertTrue(coordinator.quota.usedBytes() < 0.9 * LIMIT_BYTES / 4);
+        coordinator.handle(join("other", "m"), "User:other");
+    }
+
+    @Test
+    void floodOfUnsavedGroupsDelaysOnlyItsPrincipal() throws FailureException {
+        coordinator.quota = new GroupsQuota(Copy.of(SMALL)
+                .with(GroupSettings::maxStateBytes, 200_000)
+                .with(GroupSettings::cacheBytes, 0)
+                .build());
+        fillShare("User:greedy", i -> commit(i, 1));
+        coordinator.handle(commit(-1, 1), "User:other");
+    }
+
+    @Test
+    void existingGroupsThatGrowBeyondTheLimitDoNotKeepOutAnotherPrincipal() throws FailureException {
+        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT).with(GroupSettings::maxStoredBytes, 50_000).build());
+        var small = List.of(new GroupRequest.Commit.Offset("orders", null, 0, 1, -1, ""));
+        fillShare("User:greedy", i -> new GroupRequest.Commit("group-" + i, "", "", 0, 0, small));
+        fillShare("User:greedy", i -> commit(i, 2));
+        assertTrue(coordinator.state.groups().sizes().bytes() > 50_000);
+        coordinator.handle(new GroupRequest.Commit("other", "", "", 0, 0, small), "User:other");
     }
 }

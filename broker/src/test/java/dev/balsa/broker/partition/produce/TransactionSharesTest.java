@@ -1,0 +1,43 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.limit.HeapAccount;
+import java.util.List;
+import java.util.stream.Stream;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import org.junit.jupiter.api.Test;
+
+class TransactionSharesTest {
+    private static final String GREEDY = "User:greedy";
+    private static final String OTHER = "User:other";
+
+    @Test
+    void principalLeavesRoomForOpenTransactions() {
+        var shares = new OpenTransactionShares();
+        int open = 0;
+        while (shares.admits(GREEDY, open, 100)) {
+            shares.onOpened(open++, GREEDY);
+        }
+        assertEquals(75, open);
+        assertTrue(shares.admits(OTHER, open, 100));
+        assertEquals(GREEDY, shares.onEnded(0));
+        assertTrue(shares.admits(GREEDY, open - 1, 100));
+    }
+
+    @Test
+    void abortedTransactionsOfOnePrincipalStopOnlyItsOwn() {
+        var memory = new AbortedMemory(HeapAccount.fixed(40_000));
+        List<AbortedMemory.Share> partitions = Stream.generate(() -> memory.new Share()).limit(8).toList();
+        for (AbortedMemory.Share partition : partitions) {
+            for (int bytes = 5; partition.check(GREEDY) == null; bytes += 5) {
+                partition.onAborted(GREEDY);
+                partition.set(bytes);
+            }
+        }
+        partitions.forEach(partition -> assertNull(partition.check(OTHER)));
+        assertEquals(GREEDY, memory.limit().largest().holder());
+        partitions.forEach(partition -> partition.set(10));
+        partitions.forEach(partition -> assertNull(partition.check(GREEDY)));
+    }
+}
