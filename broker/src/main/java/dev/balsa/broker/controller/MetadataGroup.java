@@ -1,9 +1,9 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAndEpoch;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -74,7 +74,7 @@ public final class MetadataGroup implements Controller {
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataDependencies dependencies) {
         this.dependencies = dependencies;
- this.shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
+        this.shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
         this.evaluator = new CommandEvaluator(
                 dependencies.settings(),
                 dependencies.liveness(),
@@ -182,7 +182,10 @@ public final class MetadataGroup implements Controller {
         private final ControllerCommand command;
 
         CommandRequest(ControllerCommand command, long deadlineNanos) {
-            super(command instanceof ControllerCommand.Owned owned ? owned.owner() : FairShares.ANONYMOUS, 0, deadlineNanos);
+            super(
+                    command instanceof ControllerCommand.Owned owned ? owned.owner() : FairShares.ANONYMOUS,
+                    0,
+                    deadlineNanos);
             this.command = command;
         }
     }
@@ -226,7 +229,7 @@ public final class MetadataGroup implements Controller {
         @Override
         public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead() {
             dependencies.liveness().onBecomeLeader();
- shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
+            shares = new MetadataShares(dependencies.settings(), dependencies.liveness());
             return CommandRound::new;
         }
 
@@ -264,9 +267,11 @@ public final class MetadataGroup implements Controller {
         @Override
         public Consumer<MetadataImage> decide(CommandRequest request) throws FailureException {
             CommandDecision decision = evaluator.evaluate(image, request.command);
-            MetadataImage changed = new ImageBuilder(image).applyAll(decision.records()).image();
+            MetadataImage changed =
+                    new ImageBuilder(image).applyAll(decision.records()).image();
             // The brokers' own commands are frequent, and create next to nothing.
-            if (request.command instanceof ControllerCommand.Owned && !decision.records().isEmpty()) {
+            if (request.command instanceof ControllerCommand.Owned
+                    && !decision.records().isEmpty()) {
                 shares.charge(request.owner(), image, changed);
             }
             image = changed;

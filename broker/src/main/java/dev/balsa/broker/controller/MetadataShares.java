@@ -68,8 +68,8 @@ final class MetadataShares {
         if (owner.equals(FairShares.ANONYMOUS)) {
             return;
         }
-        boolean createsNothing =
-                uses.stream().noneMatch(use -> use.after() > use.before() && use.key().limit() != Limit.METADATA_MEMORY);
+        boolean createsNothing = uses.stream()
+                .noneMatch(use -> use.after() > use.before() && use.key().limit() != Limit.METADATA_MEMORY);
         for (Use use : uses) {
             Limit limit = use.key().limit();
             GrowthShares holders = of(use.key());
@@ -151,8 +151,9 @@ final class MetadataShares {
         List<LimitUsage> held = new ArrayList<>(limits);
         for (Use use : latest.values()) {
             Holding largest = of(use.key()).largest(use.after(), use.unreserved());
-            held.replaceAll(usage ->
-                    usage.limit() == use.key().limit() ? usage.heldBy(usage.largest().orLarger(largest)) : usage);
+            held.replaceAll(usage -> usage.limit() == use.key().limit()
+                    ? usage.heldBy(usage.largest().orLarger(largest))
+                    : usage);
         }
         return held;
     }

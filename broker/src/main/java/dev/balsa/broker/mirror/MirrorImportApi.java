@@ -78,8 +78,11 @@ public final class MirrorImportApi {
             return barrier.await()
                     .thenComposeAsync(
                             isCurrent -> isCurrent
-                                    ? Futures.attempt(() ->
-                                            groups.submit(access.owner(), resolve(request), request.getSerializedSize(), deadlineNanos))
+                                    ? Futures.attempt(() -> groups.submit(
+                                            access.owner(),
+                                            resolve(request),
+                                            request.getSerializedSize(),
+                                            deadlineNanos))
                                     : Futures.failed(Failures.noLeader(
                                             "the active controller cannot confirm that the topics are still mirrors")),
                             broker.executor())

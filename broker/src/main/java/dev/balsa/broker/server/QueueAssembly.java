@@ -90,7 +90,8 @@ final class QueueAssembly {
                 core.groupTypes(),
                 startOffsets,
                 core.machines().metadataBarrier,
-                core.propagation(), core.access(),
+                core.propagation(),
+                core.access(),
                 threads.control());
         var partitions = new QueuePartitions(metadata, core.partitions(), threads.control(), peers.control);
         var admin = new QueueAdminApi(

@@ -1,22 +1,23 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.limit.FairShares;
-import dev.balsa.broker.limit.Limit;
-import dev.balsa.broker.limit.LimitUsage;
-import dev.balsa.broker.error.FailureException;
-import java.util.List;
-import java.util.Map;
-import java.util.UUID;
-import java.util.Objects;
-import java.util.function.Supplier;
-import dev.balsa.testing.Copy;
-import dev.balsa.broker.metadata.BrokerCapacity;
-import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.BrokerCapacity;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.testing.Copy;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class MetadataSharesTest {
@@ -36,11 +37,16 @@ class MetadataSharesTest {
                 .with(BrokerCapacity::maxPartitions, maxPartitions)
                 .build();
         live.onBecomeLeader();
-        execute(FairShares.ANONYMOUS, new ControllerCommand.RegisterBroker(new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false)));
+        execute(
+                FairShares.ANONYMOUS,
+                new ControllerCommand.RegisterBroker(
+                        new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false)));
     }
 
     private void execute(String owner, ControllerCommand command) throws FailureException {
-        MetadataImage changed = new ImageBuilder(image).applyAll(evaluator.evaluate(image, command).records()).image();
+        MetadataImage changed = new ImageBuilder(image)
+                .applyAll(evaluator.evaluate(image, command).records())
+                .image();
         shares.charge(owner, image, changed);
         image = changed;
     }
@@ -64,7 +70,8 @@ class MetadataSharesTest {
     void tenantsShareTheReplicasAndLeaveTheReserve() throws FailureException {
         start(/* maxReplicas= */ 160, /* maxPartitions= */ 10_000);
         assertEquals(113, fill(GREEDY, "replicas", this::topic));
-        LimitUsage usage = shares.withHolders(List.of(new LimitUsage(Limit.REPLICAS, 0, 160, 0))).getFirst();
+        LimitUsage usage = shares.withHolders(List.of(new LimitUsage(Limit.REPLICAS, 0, 160, 0)))
+                .getFirst();
         assertEquals(GREEDY, usage.largest().holder());
         assertEquals(LimitUsage.Level.WARNING, usage.level());
         assertTrue(fill("User:other", "replicas", this::topic) > 25);
@@ -77,7 +84,8 @@ class MetadataSharesTest {
     @Test
     void firstRequestCannotTakeEverything() throws FailureException {
         start(/* maxReplicas= */ 10_000, /* maxPartitions= */ 160);
-        assertEquals(0, fill(GREEDY, "partitions", () -> new ControllerCommand.CreateTopic("t", 140, 1, Map.of(), false)));
+        assertEquals(
+                0, fill(GREEDY, "partitions", () -> new ControllerCommand.CreateTopic("t", 140, 1, Map.of(), false)));
     }
 
     @Test
@@ -94,7 +102,8 @@ class MetadataSharesTest {
         start(/* maxReplicas= */ 10_000, /* maxPartitions= */ 12 * 160);
         execute(GREEDY, topic());
         UUID topicId = Objects.requireNonNull(image.topic("t0")).id();
-        Supplier<ControllerCommand> queue = () -> new ControllerCommand.CreateQueue("q" + names++, topicId, List.of(0L));
+        Supplier<ControllerCommand> queue =
+                () -> new ControllerCommand.CreateQueue("q" + names++, topicId, List.of(0L));
         assertEquals(113, fill(GREEDY, "queue-partitions", queue));
         shares = new MetadataShares(ControllerSettings.DEFAULT, live);
         assertEquals(4, fill(GREEDY, "queue-partitions", queue));

@@ -1,5 +1,8 @@
 package dev.balsa.chaos.scripted;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.chaos.simulated.ScriptedCluster;
@@ -15,8 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeEach;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 
 /** One principal cannot fill a limit of stored state so that another is rejected, not even through failovers. */
@@ -152,7 +153,10 @@ class StateSharesTest {
     private void awaitWarning(String limit) {
         cluster.eventually(() -> {
             String health = cluster.via(1).health().toString();
-            assertTrue(health.lines().anyMatch(line -> line.contains("limit " + limit) && line.contains("User:greedy holds")), health);
+            assertTrue(
+                    health.lines()
+                            .anyMatch(line -> line.contains("limit " + limit) && line.contains("User:greedy holds")),
+                    health);
         });
     }
 

@@ -1,9 +1,9 @@
 package dev.balsa.broker.api.access;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Holder;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;

@@ -149,7 +149,8 @@ public final class AccessControl implements MetadataListener {
 
     /** Returns {@link Access#metadataOwner} for a request that has been authorized. */
     public String metadataOwner(RequestContext context) {
-        return new Access(context, current(), enforcement(context.principal()), /* isAudited= */ false, audit).metadataOwner();
+        return new Access(context, current(), enforcement(context.principal()), /* isAudited= */ false, audit)
+                .metadataOwner();
     }
 
     private Enforcement enforcement(Principal principal) {

@@ -156,9 +156,7 @@ public final class AdminApi {
                 context,
                 AclOperation.DESCRIBE,
                 Resource.topic(name),
-                () -> allowStale
-                        ? CompletableFuture.completedFuture(metadata.image())
-                        : controller.read(context));
+                () -> allowStale ? CompletableFuture.completedFuture(metadata.image()) : controller.read(context));
         return read.thenCompose(image -> {
             TopicImage topic = image.topic(name);
             return topic == null

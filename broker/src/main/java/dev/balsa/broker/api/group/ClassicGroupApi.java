@@ -1,8 +1,8 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.Interception;
@@ -130,11 +130,11 @@ public final class ClassicGroupApi {
     }
 
     private CompletableFuture<CoordinatorReply> await(Access access, GroupRequest request, int sizeBytes) {
- RequestContext context = access.context();
+        RequestContext context = access.context();
         long deadlineNanos = clock.nanos() + context.timeoutNanos();
         return router.route(request.group(), coordinator -> {
-            CompletableFuture<CoordinatorReply> reply = coordinator.submit(
-                    request, access.owner(), context.sequence(), sizeBytes, 0, deadlineNanos);
+            CompletableFuture<CoordinatorReply> reply =
+                    coordinator.submit(request, access.owner(), context.sequence(), sizeBytes, 0, deadlineNanos);
             context.onCancel(() -> reply.cancel(false));
             return reply;
         });

@@ -178,11 +178,7 @@ public final class GroupApi {
             return router.route(
                             heartbeat.group(),
                             coordinator -> coordinator.submit(
-                                    authorized, access.owner(),
-                                    context.sequence(),
-                                    sizeBytes,
-                                    waitMs,
-                                    deadlineNanos))
+                                    authorized, access.owner(), context.sequence(), sizeBytes, waitMs, deadlineNanos))
                     .thenCompose(reply -> accessControl.serve(context, current -> {
                         Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
                         // The request omits an unchanged subscription, and the ACLs may have changed during the long
@@ -249,7 +245,8 @@ public final class GroupApi {
     public CompletableFuture<?> delete(RequestContext context, String group) {
         return accessControl.serve(context, access -> {
             access.requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
-            return router.submit(access.owner(), 
+            return router.submit(
+                    access.owner(),
                     new GroupRequest.RemoveGroup(group),
                     pending -> pending.of(group).isEmpty(),
                     group.length(),
@@ -261,7 +258,8 @@ public final class GroupApi {
     public CompletableFuture<Description> describe(RequestContext context, String group) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(group));
-            return router.read(access.owner(), 
+            return router.read(
+                    access.owner(),
                     group,
                     clock.nanos() + context.timeoutNanos(),
                     (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
@@ -305,7 +303,8 @@ public final class GroupApi {
             int leaderId = router.leader(partition).leaderId();
             if (leaderId == router.brokerId()) {
                 pages.add(orUnreachable(
-                        router.readAll(access.owner(), 
+                        router.readAll(
+                                access.owner(),
                                 partition,
                                 clock.nanos() + timeoutNanos,
                                 state -> page(access, state, query, filter, lagWanted)),

@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.CompletableFuture;
 

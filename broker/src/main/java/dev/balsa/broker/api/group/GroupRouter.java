@@ -1,7 +1,7 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.KnownLeaders;
@@ -44,8 +44,12 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
     }
 
     /** Submits a request that the caller has authorized. In all methods, {@code owner} is {@link Access#owner}. */
-    public CompletableFuture<CoordinatorReply> submit(String owner, GroupRequest request, int sizeBytes, long deadlineNanos) {
-        return route(request.group(), coordinator -> coordinator.submit(request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos));
+    public CompletableFuture<CoordinatorReply> submit(
+            String owner, GroupRequest request, int sizeBytes, long deadlineNanos) {
+        return route(
+                request.group(),
+                coordinator ->
+                        coordinator.submit(request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos));
     }
 
     /** Submits a request of a member, with its {@link RequestContext#sequence}. */
@@ -59,12 +63,13 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
 
     /** Submits a request after a brief wait for the markers that it depends on. */
     CompletableFuture<CoordinatorReply> submit(
-String owner, GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos) {
+            String owner, GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
                 coordinator -> coordinator
                         .awaitMarkers(isStable, deadlineNanos)
-                        .thenCompose(_ -> coordinator.submit(request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos)));
+                        .thenCompose(_ -> coordinator.submit(
+                                request, owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos)));
     }
 
     /** Processes the result of a linearizable read, off the event loop. */
@@ -79,7 +84,7 @@ String owner, GroupRequest request, Predicate<PendingOffsets> isStable, int size
 
     /** Reads after a brief wait for the markers that the result depends on. */
     <T> CompletableFuture<T> read(
-String owner, String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader) {
+            String owner, String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader) {
         return route(
                 group,
                 coordinator -> coordinator

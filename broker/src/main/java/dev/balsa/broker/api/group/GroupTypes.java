@@ -1,12 +1,12 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupType;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
@@ -74,7 +74,8 @@ public final class GroupTypes {
 
     /** Fails with {@code NOT_COORDINATOR} on any other broker than the coordinator. */
     private CompletableFuture<GroupType> findLocal(String group, long timeoutNanos) {
-        return router.read(FairShares.ANONYMOUS, 
+        return router.read(
+                FairShares.ANONYMOUS,
                 group,
                 clock.nanos() + timeoutNanos,
                 (_, snapshot) -> CompletableFuture.completedFuture(GroupType.of(snapshot.state(), group)));

@@ -178,8 +178,8 @@ public final class OffsetApi {
             long deadlineNanos = deadlineNanos(context);
             return router.route(
                     commit.group(),
-                    coordinator ->
-                            coordinator.commitInTransaction(transaction, commit, access.owner(), registrar, sizeBytes, deadlineNanos));
+                    coordinator -> coordinator.commitInTransaction(
+                            transaction, commit, access.owner(), registrar, sizeBytes, deadlineNanos));
         });
     }
 
@@ -249,8 +249,7 @@ public final class OffsetApi {
     }
 
     private CompletableFuture<List<Fetched>> read(
-            Access access, String name, List<PartitionId> partitions, boolean requireStable)
-            throws FailureException {
+            Access access, String name, List<PartitionId> partitions, boolean requireStable) throws FailureException {
         RequestContext context = access.context();
         Failures.checkDistinct(partitions);
         Predicate<PendingOffsets> isStable = requireStable ? isStable(name, partitions) : _ -> true;
@@ -325,7 +324,8 @@ public final class OffsetApi {
         RequestContext context = access.context();
         Failures.checkDistinct(partitions);
         List<GroupOffset> offsets = resolve(null, partitions);
-        return router.submit(access.owner(), 
+        return router.submit(
+                        access.owner(),
                         new GroupRequest.RemoveOffsets(group, keys(offsets)),
                         isStable(group, partitions),
                         sizeBytes,
@@ -361,7 +361,8 @@ public final class OffsetApi {
                 access.require(AclOperation.READ, Resource.topic(topic));
             }
             long deadlineNanos = deadlineNanos(context);
-            return router.read(access.owner(), 
+            return router.read(
+                    access.owner(),
                     request.getGroup(),
                     isStable(request.getGroup(), List.of()),
                     deadlineNanos,
@@ -384,14 +385,15 @@ public final class OffsetApi {
                                 .toList();
                         return positions
                                 .find(queries, deadlineNanos)
-                                .thenCompose(found ->
-                                        applyReset(coordinator, access.owner(), request, reset, offsets, found, deadlineNanos));
+                                .thenCompose(found -> applyReset(
+                                        coordinator, access.owner(), request, reset, offsets, found, deadlineNanos));
                     });
         });
     }
 
     private static CompletableFuture<ResetOffsetsResponse> applyReset(
-            GroupCoordinator coordinator, String owner,
+            GroupCoordinator coordinator,
+            String owner,
             ResetOffsetsRequest request,
             OffsetReset reset,
             List<GroupOffset> offsets,
@@ -414,7 +416,13 @@ public final class OffsetApi {
         }
         int sizeBytes = request.getGroup().length() + OFFSET_BYTES * updates.size();
         return coordinator
-                .submit(new GroupRequest.SetOffsets(request.getGroup(), updates), owner, RequestContext.UNORDERED, sizeBytes, 0, deadlineNanos)
+                .submit(
+                        new GroupRequest.SetOffsets(request.getGroup(), updates),
+                        owner,
+                        RequestContext.UNORDERED,
+                        sizeBytes,
+                        0,
+                        deadlineNanos)
                 .thenApply(_ -> response.build());
     }
 
@@ -427,7 +435,8 @@ public final class OffsetApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(name));
             long deadlineNanos = deadlineNanos(context);
-            return router.read(access.owner(), 
+            return router.read(
+                    access.owner(),
                     name,
                     deadlineNanos,
                     (_, snapshot) -> measureLag(

@@ -166,7 +166,8 @@ public final class ShareGroupApi {
     public CompletableFuture<?> leave(RequestContext context, String group, String memberId) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(group));
-            return router.submitInOrder(access,
+            return router.submitInOrder(
+                    access,
                     new GroupRequest.ShareLeave(
                             group, memberId, context.principal().name()),
                     group.length() + memberId.length(),
@@ -226,7 +227,8 @@ public final class ShareGroupApi {
             int partitions = router.partitions();
             List<Integer> local = router.localPartitions();
             return Futures.all(local.stream()
-                            .map(partition -> router.readAll(access.owner(), 
+                            .map(partition -> router.readAll(
+                                    access.owner(),
                                     partition,
                                     deadlineNanos(context),
                                     state -> state.groups().resident().stream()

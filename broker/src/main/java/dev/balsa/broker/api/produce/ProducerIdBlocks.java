@@ -1,10 +1,10 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
@@ -51,7 +51,9 @@ public final class ProducerIdBlocks implements ProducerIds {
                                 .withRetryAfterMs(200));
             }
             if (!waitingShares.admits(owner, 1, MAX_WAITING - waiting.size())) {
-                return Futures.failed(Failures.throttled(owner + " has its fair share of the producers that wait for an id; reuse producers").withRetryAfterMs(200));
+                return Futures.failed(Failures.throttled(
+                                owner + " has its fair share of the producers that wait for an id; reuse producers")
+                        .withRetryAfterMs(200));
             }
             waitingShares.add(owner, 1);
             waiting.add(new Waiter(owner, id));
@@ -82,8 +84,8 @@ public final class ProducerIdBlocks implements ProducerIds {
             firstId = nextId;
             while (!waiting.isEmpty() && (block == null || nextId < endId)) {
                 Waiter waiter = waiting.remove();
- waitingShares.add(waiter.owner(), -1);
- served.add(waiter.id());
+                waitingShares.add(waiter.owner(), -1);
+                served.add(waiter.id());
                 nextId += block == null ? 0 : 1;
             }
         }

@@ -179,7 +179,7 @@ final class WritePath {
             boolean isCharged,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
         PartitionRouter router = shared.router();
- String owner = access.owner();
+        String owner = access.owner();
         RequestRegistration registration = shared.validation().newRegistration(request, router, access);
         ForwardedWrites remote =
                 forwarding == null ? null : new ForwardedWrites(forwarding, shared.clock(), deadlineNanos);
@@ -198,7 +198,9 @@ final class WritePath {
                         case Target.Local(PartitionReplica replica) ->
                             shared.validation()
                                     .prepare(
-                                            write, owner, meter,
+                                            write,
+                                            owner,
+                                            meter,
                                             shared.budget(),
                                             admission,
                                             replica,

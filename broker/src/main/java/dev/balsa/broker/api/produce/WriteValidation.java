@@ -88,7 +88,9 @@ public final class WriteValidation {
 
     /** Obtains the batch and charges it to the quota, which thus happens only at the partition's leader. */
     Prepared prepare(
-            ProduceApi.Write write, String owner, Quotas.Meter meter,
+            ProduceApi.Write write,
+            String owner,
+            Quotas.Meter meter,
             ByteBudget budget,
             CallerAdmission admission,
             PartitionReplica replica,
@@ -111,7 +113,9 @@ public final class WriteValidation {
             if (!BatchValidator.isExpensive(batch, policy)) {
                 return accepted(
                         validator.validate(batch, policy),
-write, owner, admission,
+                        write,
+                        owner,
+                        admission,
                         replica,
                         acks,
                         deadlineNanos,
@@ -120,7 +124,16 @@ write, owner, admission,
             return new Prepared(
                     true,
                     (pipeline, done) -> validateOnPool(
-                                    batch, budget, policy, write, owner, admission, replica, acks, deadlineNanos, registration)
+                                    batch,
+                                    budget,
+                                    policy,
+                                    write,
+                                    owner,
+                                    admission,
+                                    replica,
+                                    acks,
+                                    deadlineNanos,
+                                    registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -132,7 +145,9 @@ write, owner, admission,
             RecordBatch batch,
             ByteBudget budget,
             ProducePolicy policy,
-            ProduceApi.Write write, String owner, CallerAdmission admission,
+            ProduceApi.Write write,
+            String owner,
+            CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -174,7 +189,9 @@ write, owner, admission,
 
     private Prepared accepted(
             CheckedBatch batch,
-            ProduceApi.Write write, String owner, CallerAdmission admission,
+            ProduceApi.Write write,
+            String owner,
+            CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -201,7 +218,8 @@ write, owner, admission,
                                 write.resume(),
                                 write.acceptsUnknownProducer(),
                                 write.condition().endOffset(),
-                                registration == null ? null : registration.of(replica), owner,
+                                registration == null ? null : registration.of(replica),
+                                owner,
                                 observed(write, batch, acks, done))));
     }
 

@@ -180,7 +180,8 @@ public final class ControllerPeers implements ControllerLink {
                 .setCredentialId(client.principal().credentialId())
                 .setExpiresAtMs(client.principal().expiresAtMs())
                 .setClientHost(client.host())
-                .setRestricted(client.isRestricted()).setOwner(client.owner())
+                .setRestricted(client.isRestricted())
+                .setOwner(client.owner())
                 .build();
         return call(ControllerServiceGrpc.getAutoCreateTopicMethod(), request).thenApply(response -> null);
     }
@@ -316,7 +317,8 @@ public final class ControllerPeers implements ControllerLink {
         var client = new TopicCreator(
                 new Principal(request.getPrincipal(), request.getCredentialId(), expiresAtMs),
                 request.getClientHost(),
-                request.getRestricted(), request.getOwner());
+                request.getRestricted(),
+                request.getOwner());
         var create = new CreateTopic(request.getName(), 0, 0, Map.of(), false);
         return submit(call, client.authorized(create, local.wallClock()))
                 .thenApply(reply -> AutoCreateTopicResponse.getDefaultInstance())

@@ -26,8 +26,13 @@ public final class ControllerRouter {
     private final AccessControl accessControl;
     private final MonotonicClock clock;
 
-    public ControllerRouter(int brokerId, MetadataGroup controller, KnownLeaders leaders, AccessControl accessControl, MonotonicClock clock) {
- this.accessControl = accessControl;
+    public ControllerRouter(
+            int brokerId,
+            MetadataGroup controller,
+            KnownLeaders leaders,
+            AccessControl accessControl,
+            MonotonicClock clock) {
+        this.accessControl = accessControl;
         this.brokerId = brokerId;
         this.controller = controller;
         this.leaders = leaders;
@@ -36,7 +41,8 @@ public final class ControllerRouter {
 
     public CompletableFuture<CommandResult> submit(
             RequestContext client, ControllerCommand command, long timeoutNanos) {
-        var owned = new ControllerCommand.Owned(accessControl.metadataOwner(client), AccessControl.onBehalfOf(client.principal(), command));
+        var owned = new ControllerCommand.Owned(
+                accessControl.metadataOwner(client), AccessControl.onBehalfOf(client.principal(), command));
         return route(() -> controller.submit(owned, clock.nanos() + timeoutNanos))
                 .thenApply(CommandReply::result);
     }

@@ -20,7 +20,11 @@ import java.time.InstantSource;
  */
 public record TopicCreator(Principal principal, String host, boolean isRestricted, String owner) {
     static TopicCreator of(Access access) {
-        return new TopicCreator(access.context().principal(), access.context().clientHost(), access.isRestricted(), access.metadataOwner());
+        return new TopicCreator(
+                access.context().principal(),
+                access.context().clientHost(),
+                access.isRestricted(),
+                access.metadataOwner());
     }
 
     /** Adds the condition that the client may still create the topic when the controller decides. */

@@ -111,7 +111,8 @@ public final class TransactionApi {
             access.require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
             int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
             Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
-            return router.submit(init.by(access.owner()), deadlineNanos(context)).thenApply(TransactionApi::next);
+            return router.submit(init.by(access.owner()), deadlineNanos(context))
+                    .thenApply(TransactionApi::next);
         });
     }
 
@@ -240,7 +241,8 @@ public final class TransactionApi {
         long pagesBytes = LISTED_BYTES * listed;
         context.memory().reserveListing(pagesBytes);
         for (int partition : local) {
-            pages.add(router.onReplica(partition, coordinator -> coordinator.read(access.owner(), clock.nanos() + timeoutNanos))
+            pages.add(router.onReplica(
+                            partition, coordinator -> coordinator.read(access.owner(), clock.nanos() + timeoutNanos))
                     .thenApplyAsync(state -> page(access, partition, state, query, filter), executor));
         }
         if (!localOnly) {

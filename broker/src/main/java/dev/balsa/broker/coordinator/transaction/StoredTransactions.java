@@ -1,7 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import dev.balsa.broker.replication.statemachine.CachedState;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
@@ -14,6 +12,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Persists one partition of the transactions topic as one row per transactional id. */
@@ -57,7 +57,7 @@ public final class StoredTransactions extends CachedState<TransactionsState, Tra
         rows.scan(Family.META, table, (_, value) -> {
             TransactionalId id = decode(value);
             ids.add(id.name(), id, id.updatedAtMs());
- holdings.updateAndGet(before -> before.replace(null, id));
+            holdings.updateAndGet(before -> before.replace(null, id));
         });
         return new TransactionsState(ids.build(), Objects.requireNonNull(holdings.get()));
     }

@@ -1,12 +1,12 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Ended;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Open;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Owner;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.PendingMarker;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.proto.internal.v1.StoredEndedTransaction;
@@ -150,7 +150,8 @@ final class TransactionCodec {
                         message.getInstanceId(),
                         (short) message.getFirstEpoch(),
                         message.getTimeoutMs(),
-                        message.getUnused(), message.getPrincipal().isEmpty() ? FairShares.ANONYMOUS : message.getPrincipal()),
+                        message.getUnused(),
+                        message.getPrincipal().isEmpty() ? FairShares.ANONYMOUS : message.getPrincipal()),
                 message.getTransactionNumber(),
                 message.getUpdatedAtMs(),
                 message.hasOpen() ? new Open(open.getStartedAtMs(), groups(open.getParticipantsList())) : null,

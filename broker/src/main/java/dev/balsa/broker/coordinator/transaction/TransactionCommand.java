@@ -13,7 +13,8 @@ final class TransactionCommand extends Request<TransactionReply> {
         this(request, FairShares.ANONYMOUS, spareProducerId, sizeBytes, deadlineNanos);
     }
 
-    TransactionCommand(TransactionRequest request, String owner, OptionalLong spareProducerId, int sizeBytes, long deadlineNanos) {
+    TransactionCommand(
+            TransactionRequest request, String owner, OptionalLong spareProducerId, int sizeBytes, long deadlineNanos) {
         super(owner, sizeBytes, deadlineNanos);
         this.request = request;
         this.spareProducerId = spareProducerId;

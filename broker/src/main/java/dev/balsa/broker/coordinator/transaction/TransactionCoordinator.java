@@ -1,11 +1,11 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.RecordValues;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAndEpoch;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.coordinator.transaction.TransactionHoldings.Held;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.broker.coordinator.transaction.TransactionHoldings.Held;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
@@ -43,15 +43,26 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
     public List<LimitUsage> limits(int partitions, HeapAccount heap) {
         TransactionSettings settings = dependencies.settings();
         return List.of(
-                rejections.usage(
-                        Limit.TRANSACTIONAL_IDS,
-                        fullest(replica -> replica.state().ids().sizes().count()) * partitions,
-                        settings.maxIds() * partitions).heldBy(largest(replica -> replica.state().holdings().largest(Held::ids, settings.maxIds() - replica.idCount()), partitions)),
+                rejections
+                        .usage(
+                                Limit.TRANSACTIONAL_IDS,
+                                fullest(replica -> replica.state().ids().sizes().count()) * partitions,
+                                settings.maxIds() * partitions)
+                        .heldBy(largest(
+                                replica -> replica.state()
+                                        .holdings()
+                                        .largest(Held::ids, settings.maxIds() - replica.idCount()),
+                                partitions)),
                 rejections
                         .usage(
                                 Limit.TRANSACTION_MEMORY,
                                 fullest(replica -> replica.state().ids().sizes().activeBytes()) * partitions,
                                 settings.maxStateBytes() * partitions)
-                        .heldBy(largest(replica -> replica.state().holdings().largest(Held::activeBytes, settings.maxStateBytes() - replica.activeBytes()), partitions)).orFuller(heap));
+                        .heldBy(largest(
+                                replica -> replica.state()
+                                        .holdings()
+                                        .largest(Held::activeBytes, settings.maxStateBytes() - replica.activeBytes()),
+                                partitions))
+                        .orFuller(heap));
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Done;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.NeedsProducerId;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Next;
@@ -12,6 +11,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Owner;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.raft.RaftGroupId;
@@ -98,8 +98,7 @@ final class TransactionDecider {
         if (id != null && init.current() != null && !isOwner(id, init.current())) {
             throw TransactionErrors.fenced(id.name());
         }
-        TransactionalId taken =
-                takeOver(init, init.instanceId(), timeoutMs, spare, retiresProducerId);
+        TransactionalId taken = takeOver(init, init.instanceId(), timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }
@@ -117,7 +116,11 @@ final class TransactionDecider {
 
     /** Returns the id with a new owner and a new epoch, or null if that takes a producer id and there is no spare. */
     private @Nullable TransactionalId takeOver(
-            TransactionRequest.TakeOver request, String instanceId, int timeoutMs, OptionalLong spare, boolean retiresProducerId)
+            TransactionRequest.TakeOver request,
+            String instanceId,
+            int timeoutMs,
+            OptionalLong spare,
+            boolean retiresProducerId)
             throws FailureException {
         String name = request.transactionalId();
         TransactionalId id = state.find(name);

@@ -87,7 +87,9 @@ final class TransactionErrors {
     }
 
     static FailureException overIdShare(String principal) {
-        return Limit.TRANSACTIONAL_IDS.overShare(ErrorReason.LIMIT_EXCEEDED, principal).toException();
+        return Limit.TRANSACTIONAL_IDS
+                .overShare(ErrorReason.LIMIT_EXCEEDED, principal)
+                .toException();
     }
 
     static FailureException tooManyIds() {

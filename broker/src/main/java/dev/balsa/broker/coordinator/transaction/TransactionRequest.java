@@ -29,7 +29,8 @@ public sealed interface TransactionRequest {
             String transactionalId,
             int timeoutMs,
             String instanceId,
-            @Nullable ProducerEpoch current, String principal) implements TakeOver {
+            @Nullable ProducerEpoch current,
+            String principal) implements TakeOver {
         public Init(String transactionalId, int timeoutMs, String instanceId, @Nullable ProducerEpoch current) {
             this(transactionalId, timeoutMs, instanceId, current, FairShares.ANONYMOUS);
         }
@@ -77,7 +78,8 @@ public sealed interface TransactionRequest {
      *
      * @param timeoutMs 0 for the default
      */
-    record BeginWrite(String transactionalId, WriteRequestId request, int timeoutMs, String principal) implements TakeOver {}
+    record BeginWrite(String transactionalId, WriteRequestId request, int timeoutMs, String principal)
+            implements TakeOver {}
 
     /** @param baseOffsets of the writes, to commit; null to abort */
     record EndWrite(

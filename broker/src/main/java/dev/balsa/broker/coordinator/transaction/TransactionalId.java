@@ -157,7 +157,9 @@ public record TransactionalId(
     long sizeBytes() {
         return BASE_BYTES
                 + 2L * name.length()
- + (owner.principal().equals(FairShares.ANONYMOUS) ? 0 : owner.principal().length())
+                + (owner.principal().equals(FairShares.ANONYMOUS)
+                        ? 0
+                        : owner.principal().length())
                 + (long) MARKER_BYTES * markers.size()
                 + (long) ELEMENT_BYTES
                         * (participants()

@@ -1,18 +1,18 @@
 package dev.balsa.broker.partition.produce;
 
-import java.util.Comparator;
-import org.jspecify.annotations.Nullable;
-import dev.balsa.broker.limit.Holding;
-import dev.balsa.broker.limit.GrowthShares;
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.common.error.ErrorReason;
+import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The broker-wide budget for aborted transactions, which a replica must remember for as long as it has their records.
@@ -51,8 +51,9 @@ public final class AbortedMemory {
                 .map(share -> share.inPartition.largest(share.bytes, limitBytes / PARTITION_DIVISOR))
                 .sorted(Comparator.comparing(Holding::holder))
                 .reduce(principals.largest(account.usedBytes(), presentLimitBytes), Holding::orLarger);
-        return rejections.usage(
-                Limit.ABORTED_TRANSACTIONS, Math.max(account.usedBytes(), partitionUse), presentLimitBytes).heldBy(holding);
+        return rejections
+                .usage(Limit.ABORTED_TRANSACTIONS, Math.max(account.usedBytes(), partitionUse), presentLimitBytes)
+                .heldBy(holding);
     }
 
     /** The part of the budget that one replica uses. Event loop only. */

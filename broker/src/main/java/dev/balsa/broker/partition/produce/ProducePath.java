@@ -398,7 +398,8 @@ public final class ProducePath {
 
     /** Returns null unless the write's producer is new to the partition, and the broker has no room for it. */
     private @Nullable Failure admitProducer(ProduceWrite write) {
-        return producerBudget.concerns(write.owner()) && deduplicator.isUnknown(write.batch().producerId())
+        return producerBudget.concerns(write.owner())
+                        && deduplicator.isUnknown(write.batch().producerId())
                 ? producerBudget.admit(write.owner(), write.batch().isTransactional())
                 : null;
     }
@@ -539,7 +540,8 @@ public final class ProducePath {
                 write.resume(),
                 write.acceptsUnknownProducer(),
                 write.expectedEndOffset(),
-                write.registration(), write.owner(),
+                write.registration(),
+                write.owner(),
                 outcome -> {});
     }
 

@@ -28,7 +28,7 @@ public record ProduceWrite(
         boolean acceptsUnknownProducer,
         OptionalLong expectedEndOffset,
         @Nullable Registration registration,
- String owner,
+        String owner,
         Consumer<ProduceOutcome> done) {
     public ProduceWrite {
         if (batch.isTransactional() != (registration != null)) {
@@ -54,7 +54,8 @@ public record ProduceWrite(
                 resume,
                 false,
                 OptionalLong.empty(),
-                registration, FairShares.ANONYMOUS,
+                registration,
+                FairShares.ANONYMOUS,
                 done);
     }
 }

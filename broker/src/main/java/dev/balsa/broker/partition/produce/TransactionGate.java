@@ -165,8 +165,8 @@ final class TransactionGate {
             return new Decision.Reject(ProducePath.throttled("this partition has too many open transactions"));
         }
         if (!shares.admits(write.owner(), openCount, maxOpen)) {
-            return new Decision.Reject(ProducePath.throttled(
-                    write.owner() + " has its fair share of this partition's open transactions"));
+            return new Decision.Reject(
+                    ProducePath.throttled(write.owner() + " has its fair share of this partition's open transactions"));
         }
         Failure noRoom = abortedMemory.check(write.owner());
         return noRoom == null ? PASS : new Decision.Reject(noRoom);

@@ -1,15 +1,15 @@
 package dev.balsa.broker.partition.state;
 
-import org.jspecify.annotations.Nullable;
-import dev.balsa.broker.limit.GrowthShares;
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The broker-wide budgets for producer state: the heap of the rows in memory, and the number of all rows. While the
@@ -123,7 +123,9 @@ public final class ProducerBudget {
     public List<LimitUsage> limits() {
         return List.of(
                 rejections.usage(Limit.PRODUCERS, rows.get(), maxRows).heldBy(rowShares.largest(rows.get(), maxRows)),
-                rejections.usage(Limit.PRODUCER_MEMORY, residentBytes.get(), maxResidentBytes).heldBy(unsavedShares.largest(unsavedBytes(), maxResidentBytes - cacheBytes)));
+                rejections
+                        .usage(Limit.PRODUCER_MEMORY, residentBytes.get(), maxResidentBytes)
+                        .heldBy(unsavedShares.largest(unsavedBytes(), maxResidentBytes - cacheBytes)));
     }
 
     /** The part of the budgets that one replica uses. Event loop only, except for {@link #isOverShare}. */

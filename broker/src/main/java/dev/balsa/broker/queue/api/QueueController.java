@@ -26,14 +26,18 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
         handlers.add(QueueAdminPeerServiceGrpc.getAddQueueMethod(), (call, request) -> {
             var create = new ControllerCommand.CreateQueue(
                     request.getGroup(), Ids.uuid(request.getTopicId()), request.getStartOffsetsList());
-            return local.submit(new ControllerCommand.Owned(request.getOwner(), create), clock.nanos() + call.timeoutNanos())
+            return local.submit(
+                            new ControllerCommand.Owned(request.getOwner(), create),
+                            clock.nanos() + call.timeoutNanos())
                     .thenApply(reply -> AddQueueResponse.newBuilder()
                             .setCreated(reply.result() instanceof CommandResult.QueuesChanged(int count) && count > 0)
                             .build());
         });
         handlers.add(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), (call, request) -> {
             var delete = new ControllerCommand.DeleteQueues(request.getQueueIdsList());
-            return local.submit(new ControllerCommand.Owned(request.getOwner(), delete), clock.nanos() + call.timeoutNanos())
+            return local.submit(
+                            new ControllerCommand.Owned(request.getOwner(), delete),
+                            clock.nanos() + call.timeoutNanos())
                     .thenApply(_ -> RemoveQueuesResponse.getDefaultInstance());
         });
     }
@@ -41,7 +45,8 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
     /** Completes with false if the queue existed. */
     CompletableFuture<Boolean> createQueue(String owner, String group, UUID topicId, List<Long> startOffsets) {
         AddQueueRequest request = AddQueueRequest.newBuilder()
-                .setOwner(owner).setGroup(group)
+                .setOwner(owner)
+                .setGroup(group)
                 .setTopicId(Ids.toMessage(topicId))
                 .addAllStartOffsets(startOffsets)
                 .build();
@@ -50,7 +55,10 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
     }
 
     CompletableFuture<?> deleteQueues(String owner, List<Long> queueIds) {
-        var request = RemoveQueuesRequest.newBuilder().setOwner(owner).addAllQueueIds(queueIds).build();
+        var request = RemoveQueuesRequest.newBuilder()
+                .setOwner(owner)
+                .addAllQueueIds(queueIds)
+                .build();
         return active.call(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), request);
     }
 }

@@ -1,9 +1,8 @@
 package dev.balsa.broker.queue.api;
 
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.MetadataPropagation;
 import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
@@ -11,6 +10,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;
@@ -55,8 +55,9 @@ public final class QueueResolver {
             StartOffsets startOffsets,
             MetadataBarrier barrier,
             MetadataPropagation propagation,
-            AccessControl accessControl, ScheduledExecutorService timer) {
- this.accessControl = accessControl;
+            AccessControl accessControl,
+            ScheduledExecutorService timer) {
+        this.accessControl = accessControl;
         this.metadata = metadata;
         this.controller = controller;
         this.groupTypes = groupTypes;
@@ -121,18 +122,19 @@ public final class QueueResolver {
             }
             String owner = accessControl.metadataOwner(context);
             if (!inFlightShares.admits(owner, 1, MAX_IN_FLIGHT - inFlight.size())) {
-                throw Failures.throttled(owner + " is creating its fair share of queues; create fewer at once").toException();
+                throw Failures.throttled(owner + " is creating its fair share of queues; create fewer at once")
+                        .toException();
             }
             var name = new Name(group, topic);
             CompletableFuture<Boolean> attempt = new CompletableFuture<>();
             CompletableFuture<Boolean> running = inFlight.putIfAbsent(name, attempt);
             if (running == null) {
-inFlightShares.add(owner, 1);
+                inFlightShares.add(owner, 1);
                 var _ = catchUp()
                         .thenCompose(image -> Futures.attempt(() -> create(image, owner, name, start)))
                         .whenComplete((isCreated, thrown) -> {
                             inFlight.remove(name);
- inFlightShares.add(owner, -1);
+                            inFlightShares.add(owner, -1);
                             if (thrown == null) {
                                 attempt.complete(isCreated);
                             } else {
@@ -171,7 +173,9 @@ inFlightShares.add(owner, 1);
 
     CompletableFuture<?> delete(RequestContext context, List<QueueImage> queues) {
         return controller
-                .deleteQueues(accessControl.metadataOwner(context), queues.stream().map(QueueImage::id).toList())
+                .deleteQueues(
+                        accessControl.metadataOwner(context),
+                        queues.stream().map(QueueImage::id).toList())
                 .thenCompose(_ -> publish())
                 .exceptionallyCompose(thrown -> Futures.failed(forClient(thrown).withOutcomeUnknown()));
     }

@@ -1,8 +1,8 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.PendingResponses.Response;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
 import dev.balsa.raft.core.RejectReason;

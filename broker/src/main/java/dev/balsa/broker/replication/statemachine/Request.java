@@ -1,7 +1,7 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Rejections;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public class Request<V> {
      * @param deadlineNanos on the broker's monotonic clock
      */
     protected Request(String owner, int sizeBytes, long deadlineNanos) {
- this.owner = owner;
+        this.owner = owner;
         this.sizeBytes = sizeBytes;
         this.deadlineNanos = deadlineNanos;
     }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api.produce;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;

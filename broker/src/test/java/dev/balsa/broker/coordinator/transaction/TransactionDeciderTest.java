@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.limit.FairShares;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -11,6 +10,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionReply.Done;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Next;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Written;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -402,6 +402,7 @@ class TransactionDeciderTest {
         assertEquals(heldIds - 1, state.holdings().of("User:greedy").ids());
         assertEquals(
                 state.ids().sizes().activeBytes(),
-                state.holdings().of("User:greedy").activeBytes() + state.holdings().of("User:other").activeBytes());
+                state.holdings().of("User:greedy").activeBytes()
+                        + state.holdings().of("User:other").activeBytes());
     }
 }

@@ -1,11 +1,12 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.limit.HeapAccount;
-import java.util.List;
-import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.limit.HeapAccount;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TransactionSharesTest {
@@ -28,7 +29,8 @@ class TransactionSharesTest {
     @Test
     void abortedTransactionsOfOnePrincipalStopOnlyItsOwn() {
         var memory = new AbortedMemory(HeapAccount.fixed(40_000));
-        List<AbortedMemory.Share> partitions = Stream.generate(() -> memory.new Share()).limit(8).toList();
+        List<AbortedMemory.Share> partitions =
+                Stream.generate(() -> memory.new Share()).limit(8).toList();
         for (AbortedMemory.Share partition : partitions) {
             for (int bytes = 5; partition.check(GREEDY) == null; bytes += 5) {
                 partition.onAborted(GREEDY);

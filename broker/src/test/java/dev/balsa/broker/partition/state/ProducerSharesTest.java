@@ -1,9 +1,10 @@
 package dev.balsa.broker.partition.state;
 
-import dev.balsa.broker.limit.FairShares;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.balsa.broker.limit.FairShares;
 import org.junit.jupiter.api.Test;
 
 class ProducerSharesTest {

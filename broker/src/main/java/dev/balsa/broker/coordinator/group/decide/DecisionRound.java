@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import java.util.HashMap;
 import dev.balsa.broker.config.MigrationPolicy;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
@@ -15,6 +14,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

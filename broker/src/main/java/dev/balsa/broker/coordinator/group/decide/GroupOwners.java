@@ -63,6 +63,10 @@ final class GroupOwners {
             entry.getValue().ofMembers().keySet().removeIf(id -> group.member(id) == null);
             return false;
         });
-        producers.keySet().retainAll(state.pending().byTransaction().keySet().stream().map(TransactionKey::producerId).collect(Collectors.toSet()));
+        producers
+                .keySet()
+                .retainAll(state.pending().byTransaction().keySet().stream()
+                        .map(TransactionKey::producerId)
+                        .collect(Collectors.toSet()));
     }
 }

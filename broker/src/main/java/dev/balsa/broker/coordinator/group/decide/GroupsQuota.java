@@ -1,8 +1,5 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import java.util.Objects;
-import dev.balsa.broker.limit.Holding;
-import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -14,11 +11,13 @@ import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.GrowthShares;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -140,7 +139,9 @@ public final class GroupsQuota {
                     .toException();
         }
         if (!stored.admits(principal, 0, bytes, isNewGroup ? maxBytes : 2 * Math.min(maxBytes, Long.MAX_VALUE / 2))) {
-            throw Limit.STORED_GROUPS.overShare(ErrorReason.GROUP_FULL, principal).toException();
+            throw Limit.STORED_GROUPS
+                    .overShare(ErrorReason.GROUP_FULL, principal)
+                    .toException();
         }
     }
 
@@ -183,7 +184,10 @@ public final class GroupsQuota {
     /** Charges the principal for the stored bytes by which two states differ. */
     void charge(String principal, GroupsState before, GroupsState after) {
         if (!before.groups().sizes().equals(after.groups().sizes())) {
-            stored.change(principal, before.groups().sizes().bytes(), after.groups().sizes().bytes());
+            stored.change(
+                    principal,
+                    before.groups().sizes().bytes(),
+                    after.groups().sizes().bytes());
             unsaved.change(principal, unsavedBytes(before), unsavedBytes(after));
         }
     }
@@ -376,10 +380,16 @@ public final class GroupsQuota {
     }
 
     private static long sizeBytes(Member member) {
-        int partitions = member.assigned().size() + member.revoking().size() + member.awaited().size();
+        int partitions = member.assigned().size()
+                + member.revoking().size()
+                + member.awaited().size();
         long bytes = sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
         ClassicMember classic = member.classic();
-        return classic == null ? bytes : bytes + sizeBytes(classic.protocols()) + opaqueBytes(classic.assignment().size());
+        return classic == null
+                ? bytes
+                : bytes
+                        + sizeBytes(classic.protocols())
+                        + opaqueBytes(classic.assignment().size());
     }
 
     private static long sizeBytes(CommittedOffset offset) {

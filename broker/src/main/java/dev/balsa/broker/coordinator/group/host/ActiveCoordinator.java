@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.coordinator.group.decide.DecisionRound;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
@@ -14,6 +13,7 @@ import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;

@@ -5,7 +5,6 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Request;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +36,11 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
     }
 
     CoordinatorRequest(
-            GroupRequest.CommitInTransaction request, String principal, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
+            GroupRequest.CommitInTransaction request,
+            String principal,
+            TransactionFence.Watch watch,
+            int sizeBytes,
+            long deadlineNanos) {
         super(principal, sizeBytes, deadlineNanos);
         this.request = request;
         this.sequence = -1;
@@ -55,7 +58,6 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
     GroupRequest request() {
         return request;
     }
-
 
     int sequence() {
         return sequence;

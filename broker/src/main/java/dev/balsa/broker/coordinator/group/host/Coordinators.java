@@ -29,15 +29,20 @@ public final class Coordinators extends CoordinatorRegistry<GroupCoordinator, St
     public List<LimitUsage> limits(int partitions, HeapAccount heap) {
         GroupSettings settings = dependencies.settings();
         return List.of(
-                rejections.usage(
-                        Limit.STORED_GROUPS,
-                        fullest(replica -> replica.state().groups().sizes().bytes()) * partitions,
-                        settings.maxStoredBytes() * partitions).heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestStored), partitions)),
+                rejections
+                        .usage(
+                                Limit.STORED_GROUPS,
+                                fullest(replica ->
+                                                replica.state().groups().sizes().bytes())
+                                        * partitions,
+                                settings.maxStoredBytes() * partitions)
+                        .heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestStored), partitions)),
                 rejections
                         .usage(
                                 Limit.GROUP_MEMORY,
                                 fullest(GroupCoordinator::usedBytes) * partitions,
                                 settings.maxStateBytes() * partitions)
-                        .heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestInMemory), partitions)).orFuller(heap));
+                        .heldBy(largest(replica -> replica.holding(ActiveCoordinator::largestInMemory), partitions))
+                        .orFuller(heap));
     }
 }

@@ -1,7 +1,5 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import java.util.function.Function;
-import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
@@ -18,6 +16,7 @@ import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -36,6 +35,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -171,7 +171,8 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
      */
     public CompletableFuture<CoordinatorReply> commitInTransaction(
             TransactionIdentity transaction,
-            GroupRequest.Commit commit, String principal,
+            GroupRequest.Commit commit,
+            String principal,
             TransactionRegistrar registrar,
             int sizeBytes,
             long deadlineNanos) {
@@ -255,7 +256,8 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
 
     /** @param owner the holder of the read's place in the queue */
     public CompletableFuture<ReadResult> read(String name, String owner, long deadlineNanos) {
-        return runtime.read(owner, 
+        return runtime.read(
+                owner,
                 state -> new ReadResult(state, Objects.requireNonNull(active).heartbeatAgeMs(name)),
                 READ_BYTES,
                 deadlineNanos);

@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import java.util.function.IntFunction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +11,7 @@ import dev.balsa.testing.Copy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 class GroupsQuotaTest {
@@ -190,7 +190,9 @@ class GroupsQuotaTest {
     }
 
     private static GroupRequest join(String group, String memberId) {
-        return Copy.of(TestCoordinator.join(memberId, "orders")).with(GroupRequest.Heartbeat::group, group).build();
+        return Copy.of(TestCoordinator.join(memberId, "orders"))
+                .with(GroupRequest.Heartbeat::group, group)
+                .build();
     }
 
     private void fillShare(String principal, IntFunction<GroupRequest> request) {
@@ -203,7 +205,9 @@ class GroupsQuotaTest {
     }
 
     private void lead() {
-        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT).with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4).build());
+        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+                .with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4)
+                .build());
     }
 
     @Test
@@ -245,7 +249,9 @@ class GroupsQuotaTest {
 
     @Test
     void existingGroupsThatGrowBeyondTheLimitDoNotKeepOutAnotherPrincipal() throws FailureException {
-        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT).with(GroupSettings::maxStoredBytes, 50_000).build());
+        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+                .with(GroupSettings::maxStoredBytes, 50_000)
+                .build());
         var small = List.of(new GroupRequest.Commit.Offset("orders", null, 0, 1, -1, ""));
         fillShare("User:greedy", i -> new GroupRequest.Commit("group-" + i, "", "", 0, 0, small));
         fillShare("User:greedy", i -> commit(i, 2));

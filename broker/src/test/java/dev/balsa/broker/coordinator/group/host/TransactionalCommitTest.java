@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.limit.FairShares;
 import static dev.balsa.broker.coordinator.group.host.CoordinatorFixture.commit;
 import static dev.balsa.broker.coordinator.group.host.CoordinatorFixture.reason;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +10,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupRequest.Commit;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.common.error.ErrorReason;
@@ -112,7 +112,8 @@ class TransactionalCommitTest {
     private CompletableFuture<?> send(Commit commit, CompletableFuture<Long> registered) {
         CompletableFuture<?> reply = fixture.coordinator.commitInTransaction(
                 new TransactionIdentity("id", PRODUCER_ID, (short) 0),
-                commit, FairShares.ANONYMOUS,
+                commit,
+                FairShares.ANONYMOUS,
                 (_, participants) -> {
                     assertEquals(List.of(CoordinatorFixture.ID), participants);
                     return registered;
