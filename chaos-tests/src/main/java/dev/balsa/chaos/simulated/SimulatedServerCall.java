@@ -1,8 +1,11 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.security.WrongPortLog.Listener;
+import dev.balsa.broker.security.access.Principal;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -86,8 +89,17 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
             return;
         }
         connection.addServerEnd(this);
-        context.run(() -> listener = definition.getServerCallHandler().startCall(this, other.requestHeaders()));
+        context.run(() -> listener = startHandler(other.requestHeaders()));
         process.in(0, () -> inContext(() -> listener().onReady()));
+    }
+
+    private Listener<Q> startHandler(Metadata headers) {
+        String user = headers.get(BlockingClient.USER);
+        var handler = definition.getServerCallHandler();
+        return user == null
+                ? handler.startCall(this, headers)
+                : Contexts.interceptCall(
+                        context.withValue(CallPrincipal.KEY, Principal.user(user)), this, headers, handler);
     }
 
     void onArrived(byte[] message) {

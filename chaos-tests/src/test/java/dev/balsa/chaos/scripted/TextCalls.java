@@ -33,6 +33,12 @@ record TextCalls(ScriptedCluster cluster, int via) {
                 cluster.via(via).channel(), method, CallOptions.DEFAULT, parse(method, text));
     }
 
+    /** Sends the request once, with a user's principal. */
+    <Q, R> R sendAs(String user, MethodDescriptor<Q, R> method, String text) {
+        return ClientCalls.blockingUnaryCall(
+                cluster.via(via).as(user).channel(), method, CallOptions.DEFAULT, parse(method, text));
+    }
+
     /** Sends the request without waiting for the response. */
     <Q, R> Future<R> start(MethodDescriptor<Q, R> method, String text) {
         return ClientCalls.futureUnaryCall(

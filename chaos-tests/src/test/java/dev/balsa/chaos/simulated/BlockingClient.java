@@ -55,8 +55,11 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +70,9 @@ import java.util.Map;
  * other requests, create a generated stub on {@link #channel}.
  */
 public final class BlockingClient {
+    /** Names the user of a call, in place of a login. Only simulated servers know this header. */
+    static final Metadata.Key<String> USER = Metadata.Key.of("simulated-user", Metadata.ASCII_STRING_MARSHALLER);
+
     private final ScriptedCluster cluster;
     private final Channel channel;
 
@@ -78,6 +84,14 @@ public final class BlockingClient {
     /** Returns a channel for generated stubs. It ignores their deadlines; a unary call times out after 30 s. */
     public Channel channel() {
         return channel;
+    }
+
+    /** Returns a client whose calls have this user's principal, without a login. */
+    public BlockingClient as(String user) {
+        Metadata headers = new Metadata();
+        headers.put(USER, user);
+        return new BlockingClient(
+                cluster, ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)));
     }
 
     /** Creates a call with a timeout in simulated time. */
