@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** One principal cannot fill a limit of stored state so that another is rejected, not even through failovers. */
-class StateSharesTest {
+class TenantStateTest {
     private static final String GREEDY = "greedy";
     private static final String MODEST = "modest";
 
@@ -132,17 +132,12 @@ class StateSharesTest {
 
     /** Retries until a limit rejects the request, and returns its error, or until it succeeds, and returns nothing. */
     private String trySend(String user, MethodDescriptor<?, ?> method, String request) {
-        // The simulated brokers run on this thread, so they take the principal from its context.
-        Context caller = Context.current().withValue(CallPrincipal.KEY, Principal.user(user));
         return cluster.retry(() -> {
-            Context previous = caller.attach();
             String outcome;
             try {
-                outcome = TextCalls.of(cluster).send(method, request).toString();
+                outcome = TextCalls.of(cluster).sendAs(user, method, request).toString();
             } catch (StatusRuntimeException e) {
                 outcome = "error: " + e.getMessage();
-            } finally {
-                caller.detach(previous);
             }
             boolean isRejected = outcome.contains("`balsa cluster limits`");
             assertTrue(isRejected || !outcome.contains("error"), outcome);
