@@ -3,15 +3,12 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.grpc.protocol.CallPrincipal;
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
-import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -69,14 +66,15 @@ class TenantStateTest {
     }
 
     @Test
-    void storedGroupsLeaveRoomAfterAFailover() {
+    void storedGroupsLeaveRoomAfterARestartOfAllBrokers() {
         MethodDescriptor<?, ?> commit = OffsetServiceGrpc.getCommitOffsetsMethod();
         IntFunction<String> request = "group: 'group-%d' offsets {target {topic: 'orders'} offset: 1}"::formatted;
         int first = fill(commit, request, "stored-groups");
         awaitWarning("stored-groups");
         send(MODEST, commit, request.apply(names++));
 
-        restartLeaderOf("__groups");
+        cluster.stop(1, 2, 3);
+        cluster.start(1, 2, 3);
         int second = fill(commit, request, "stored-groups");
         assertTrue(second < first / 10, second + " after " + first);
         send(GREEDY, commit, request.apply(0).replace("offset: 1", "offset: 2"));
