@@ -7,7 +7,7 @@ import java.util.TreeMap;
  * The {@linkplain FairShares fair shares} of state that does not record its holders. It attributes the growth that it
  * has seen, and assumes that state which disappears belonged to all holders in proportion. The rest of the state is
  * <em>inherited</em>: older than this object, or admitted by another broker. That counts against every holder with more
- * than an eighth of the free room, so a restart or a failover gives nobody three quarters of that room. Thread-safe.
+ * than an eighth of the free room, so a restart or a failover gives no holder three quarters of it. Thread-safe.
  */
 public final class GrowthShares {
     /** A holder is small while this many times its amount stays free. */
@@ -15,7 +15,7 @@ public final class GrowthShares {
 
     private static final int FREE_PER_OVERDRAFT = 32;
 
-    /** Includes {@link FairShares#ANONYMOUS}, whose growth counts against nobody. Sorted, so that sums repeat. */
+    /** Includes {@link FairShares#ANONYMOUS}, whose growth counts against no holder. Sorted, so that sums repeat. */
     private final Map<String, Double> grown = new TreeMap<>();
 
     private double attributed;
