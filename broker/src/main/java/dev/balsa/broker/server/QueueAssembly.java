@@ -91,6 +91,7 @@ final class QueueAssembly {
                 startOffsets,
                 core.machines().metadataBarrier,
                 core.propagation(),
+                core.access(),
                 threads.control());
         var partitions = new QueuePartitions(metadata, core.partitions(), threads.control(), peers.control);
         var admin = new QueueAdminApi(

@@ -178,12 +178,7 @@ public final class GroupApi {
             return router.route(
                             heartbeat.group(),
                             coordinator -> coordinator.submit(
-                                    authorized,
-                                    context.principal().name(),
-                                    context.sequence(),
-                                    sizeBytes,
-                                    waitMs,
-                                    deadlineNanos))
+                                    authorized, access.owner(), context.sequence(), sizeBytes, waitMs, deadlineNanos))
                     .thenCompose(reply -> accessControl.serve(context, current -> {
                         Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
                         // The request omits an unchanged subscription, and the ACLs may have changed during the long
@@ -242,7 +237,7 @@ public final class GroupApi {
                     leave.memberEpoch(),
                     leave.keepPartitions(),
                     truncate(leave.cause()));
-            return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+            return router.submitInOrder(access, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
         });
     }
 
@@ -251,6 +246,7 @@ public final class GroupApi {
         return accessControl.serve(context, access -> {
             access.requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
             return router.submit(
+                    access.owner(),
                     new GroupRequest.RemoveGroup(group),
                     pending -> pending.of(group).isEmpty(),
                     group.length(),
@@ -263,6 +259,7 @@ public final class GroupApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(group));
             return router.read(
+                    access.owner(),
                     group,
                     clock.nanos() + context.timeoutNanos(),
                     (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
@@ -307,6 +304,7 @@ public final class GroupApi {
             if (leaderId == router.brokerId()) {
                 pages.add(orUnreachable(
                         router.readAll(
+                                access.owner(),
                                 partition,
                                 clock.nanos() + timeoutNanos,
                                 state -> page(access, state, query, filter, lagWanted)),

@@ -167,7 +167,7 @@ public final class ShareGroupApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(group));
             return router.submitInOrder(
-                    context,
+                    access,
                     new GroupRequest.ShareLeave(
                             group, memberId, context.principal().name()),
                     group.length() + memberId.length(),
@@ -179,7 +179,7 @@ public final class ShareGroupApi {
     public CompletableFuture<Group> describe(RequestContext context, String name) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(name));
-            return router.read(name, deadlineNanos(context), (_, snapshot) -> {
+            return router.read(access.owner(), name, deadlineNanos(context), (_, snapshot) -> {
                 Group group = shareGroup(snapshot.state(), name);
                 if (!group.isShare() && !metadata.image().queues().hasGroup(name)) {
                     throw new FailureException(
@@ -200,7 +200,7 @@ public final class ShareGroupApi {
     public CompletableFuture<Boolean> checkChange(RequestContext context, String name, AclOperation operation) {
         return accessControl.serve(context, access -> {
             access.require(operation, Resource.group(name));
-            return router.read(name, deadlineNanos(context), (_, snapshot) -> {
+            return router.read(access.owner(), name, deadlineNanos(context), (_, snapshot) -> {
                 Group group = shareGroup(snapshot.state(), name);
                 if (group.isShare()) {
                     throw GroupErrors.notEmpty(group);
@@ -228,6 +228,7 @@ public final class ShareGroupApi {
             List<Integer> local = router.localPartitions();
             return Futures.all(local.stream()
                             .map(partition -> router.readAll(
+                                    access.owner(),
                                     partition,
                                     deadlineNanos(context),
                                     state -> state.groups().resident().stream()

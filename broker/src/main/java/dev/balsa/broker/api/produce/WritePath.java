@@ -179,6 +179,7 @@ final class WritePath {
             boolean isCharged,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
         PartitionRouter router = shared.router();
+        String owner = access.owner();
         RequestRegistration registration = shared.validation().newRegistration(request, router, access);
         ForwardedWrites remote =
                 forwarding == null ? null : new ForwardedWrites(forwarding, shared.clock(), deadlineNanos);
@@ -199,6 +200,7 @@ final class WritePath {
                                     .prepare(
                                             write,
                                             access,
+                                            owner,
                                             meter,
                                             shared.budget(),
                                             admission,

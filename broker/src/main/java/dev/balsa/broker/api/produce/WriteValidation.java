@@ -90,6 +90,7 @@ public final class WriteValidation {
     Prepared prepare(
             ProduceApi.Write write,
             Access access,
+            String owner,
             Quotas.Meter meter,
             ByteBudget budget,
             CallerAdmission admission,
@@ -115,6 +116,7 @@ public final class WriteValidation {
                 return accepted(
                         validator.validate(batch, policy, origins),
                         write,
+                        owner,
                         admission,
                         replica,
                         acks,
@@ -129,6 +131,7 @@ public final class WriteValidation {
                                     policy,
                                     origins,
                                     write,
+                                    owner,
                                     admission,
                                     replica,
                                     acks,
@@ -158,6 +161,7 @@ public final class WriteValidation {
             ProducePolicy policy,
             BatchValidator.@Nullable OriginCheck origins,
             ProduceApi.Write write,
+            String owner,
             CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
@@ -172,7 +176,7 @@ public final class WriteValidation {
         }
         try {
             CheckedBatch checked = validator.validate(batch, policy, origins);
-            Prepared accepted = accepted(checked, write, admission, replica, acks, deadlineNanos, registration);
+            Prepared accepted = accepted(checked, write, owner, admission, replica, acks, deadlineNanos, registration);
             return checked.sizeBytes() > 2 * batch.sizeBytes()
                     ? chargeGrowth(accepted, budget, checked.sizeBytes() - batch.sizeBytes())
                     : accepted;
@@ -201,6 +205,7 @@ public final class WriteValidation {
     private Prepared accepted(
             CheckedBatch batch,
             ProduceApi.Write write,
+            String owner,
             CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
@@ -229,6 +234,7 @@ public final class WriteValidation {
                                 write.acceptsUnknownProducer(),
                                 write.condition().endOffset(),
                                 registration == null ? null : registration.of(replica),
+                                owner,
                                 observed(write, batch, acks, done))));
     }
 

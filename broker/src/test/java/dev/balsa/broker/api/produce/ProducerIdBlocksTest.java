@@ -1,6 +1,7 @@
 package dev.balsa.broker.api.produce;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
@@ -104,5 +105,17 @@ class ProducerIdBlocksTest {
             requestId();
         }
         assertEquals(List.of(ErrorReason.THROTTLED), failed);
+    }
+
+    @Test
+    void waitersOfOnePrincipalLeaveRoomForOthers() {
+        int waiting = 0;
+        while (!ids.next("User:greedy").isDone()) {
+            waiting++;
+        }
+        assertEquals(7_500, waiting);
+        assertFalse(ids.next("User:other").isDone());
+        controller.requests.getFirst().complete(new ControllerLink.IdBlock(100, 10));
+        assertFalse(ids.next("User:greedy").isDone());
     }
 }

@@ -2,16 +2,23 @@ package dev.balsa.broker.grpc.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.SocketMemory;
+import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Holder;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Inbound backpressure and the eviction of stalled connections. */
@@ -92,6 +99,26 @@ class ReadThrottleTest {
         assertTrue(late.isRead());
         late.sends(PART);
         assertFalse(late.isRead());
+    }
+
+    @Test
+    void stalledMessagesOfOnePrincipalDoNotPauseAnother() {
+        ConnectionBudget.Listener listener = new ConnectionBudget(
+                        () -> 100, HeapAccount.fixed(1 << 30), SocketMemory.DEFAULT, nanos::get)
+                .forListener("GRPC", Integer.MAX_VALUE, true);
+        Function<String, Client> sendPart = principal -> {
+            Client client = new Client();
+            client.throttle.connection().setPlace(Objects.requireNonNull(listener.tryAccept("10.0.0.1", _ -> {})));
+            assertNull(client.throttle.connection().onRequest(Holder.of(principal, "10.0.0.1")));
+            client.sends(PART);
+            return client;
+        };
+        for (int i = 0; i < 12; i++) {
+            var _ = sendPart.apply("User:stalled");
+        }
+
+        assertFalse(sendPart.apply("User:stalled").isRead());
+        assertTrue(sendPart.apply("User:quiet").isRead());
     }
 
     @Test

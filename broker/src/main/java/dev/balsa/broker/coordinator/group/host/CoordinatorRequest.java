@@ -5,7 +5,6 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Request;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** A consumer group request that awaits its response. */
 final class CoordinatorRequest extends Request<CoordinatorReply> {
     private final GroupRequest request;
-    private final String principal;
     private final int sequence;
     private final long maxWaitNanos;
     private final TransactionFence.@Nullable Watch watch;
@@ -30,19 +28,21 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
             int sizeBytes,
             long maxWaitNanos,
             long deadlineNanos) {
-        super(sizeBytes, deadlineNanos);
+        super(principal, sizeBytes, deadlineNanos);
         this.request = request;
-        this.principal = principal;
         this.sequence = sequence;
         this.maxWaitNanos = maxWaitNanos;
         this.watch = null;
     }
 
     CoordinatorRequest(
-            GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
-        super(sizeBytes, deadlineNanos);
+            GroupRequest.CommitInTransaction request,
+            String principal,
+            TransactionFence.Watch watch,
+            int sizeBytes,
+            long deadlineNanos) {
+        super(principal, sizeBytes, deadlineNanos);
         this.request = request;
-        this.principal = FairShares.ANONYMOUS;
         this.sequence = -1;
         this.maxWaitNanos = 0;
         this.watch = watch;
@@ -57,10 +57,6 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
 
     GroupRequest request() {
         return request;
-    }
-
-    String principal() {
-        return principal;
     }
 
     int sequence() {

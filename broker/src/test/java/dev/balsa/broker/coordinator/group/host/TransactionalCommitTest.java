@@ -10,6 +10,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupRequest.Commit;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.common.error.ErrorReason;
@@ -112,6 +113,7 @@ class TransactionalCommitTest {
         CompletableFuture<?> reply = fixture.coordinator.commitInTransaction(
                 new TransactionIdentity("id", PRODUCER_ID, (short) 0),
                 commit,
+                FairShares.ANONYMOUS,
                 (_, participants) -> {
                     assertEquals(List.of(CoordinatorFixture.ID), participants);
                     return registered;
