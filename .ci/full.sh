@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance tutorials security http storage-format monitoring browser
+  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance proxies tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror mirror-versions test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
   pit-{core,runtime,broker})
 
@@ -100,6 +100,12 @@ part_conformance() {
   require_clients
   require_debian openssl:openssl kcat:kcat
   client/conformance/run --secure
+}
+
+part_proxies() {
+  require_clients
+  require_debian nginx:nginx haproxy:haproxy
+  client/conformance/run --proxies
 }
 
 part_client-networks() {

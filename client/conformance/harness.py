@@ -80,9 +80,22 @@ class Cluster:
         self._balsa("up", "--port", str(self.port), *secure, *(f"--config={option}" for option in options))
 
     def kill(self, broker):
-        pid = (self.state / f"cluster/broker-{broker}/pid").read_text().split()[0]
-        os.kill(int(pid), signal.SIGKILL)
+        self._signal(broker, signal.SIGKILL)
         self.killed.add(broker)
+
+    @contextlib.contextmanager
+    def frozen(self, broker):
+        self._signal(broker, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self._signal(broker, signal.SIGCONT)
+
+    def _signal(self, broker, number):
+        os.kill(int((self.state / f"cluster/broker-{broker}/pid").read_text().split()[0]), number)
+
+    def http_port(self, broker):
+        return self.port + 200 + broker - 1
 
     def restart_killed(self):
         self._balsa("up")
@@ -95,7 +108,7 @@ class Cluster:
 
     def metric(self, broker, series):
         """Returns the value of a metric with its labels, or zero."""
-        address = f"127.0.0.1:{self.port + 200 + broker - 1}"
+        address = f"127.0.0.1:{self.http_port(broker)}"
         connection = http.client.HTTPConnection(address, timeout=TEST_TIMEOUT)
         if self.security:
             context = ssl.create_default_context(cafile=self.security["ca_file"])

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import asyncio_client
 import failover
+import proxies
 import python_client
 import queues
 import security
@@ -59,7 +60,7 @@ def run_language(language, cluster, start_driver, pattern, stopping):
     return results
 
 
-def run_all(languages, cluster, work, pattern):
+def run_all(languages, cluster, work, pattern, behind_proxies):
     def build(language):
         (work / language).mkdir()
         subprocess.run([HERE / "drivers" / language / "build", work / language], check=True)
@@ -75,6 +76,9 @@ def run_all(languages, cluster, work, pattern):
         cleanup.callback(cluster.stop)
         cluster.start()
         list(builds)
+        if behind_proxies:
+            drivers = [start_driver(language, language) for language in languages]
+            return [attempt("mixed", test, lambda: test(cluster, drivers)) for test in tests_of(proxies, pattern)]
         stopping = threading.Event()
         runs = pool.map(lambda language: run_language(language, cluster, start_driver, pattern, stopping), languages)
         try:
@@ -92,7 +96,9 @@ def main():
     parser = argparse.ArgumentParser(prog="run", description="Runs the client conformance suite.")
     parser.add_argument("languages", nargs="*", default=LANGUAGES, help=f"default: {' '.join(LANGUAGES)}")
     parser.add_argument("-k", default="", metavar="REGEX", help="run only the tests whose name matches")
-    parser.add_argument("--secure", action="store_true", help="use TLS and ACLs, and add the tests of security.py")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--proxies", action="store_true", help="run the tests of proxies.py instead of the others")
+    mode.add_argument("--secure", action="store_true", help="use TLS and ACLs, and add the tests of security.py")
     parser.add_argument("--port", type=int, default=19592, help="the first broker's port (default: 19592)")
     parser.add_argument("--work", type=Path, required=True, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -100,7 +106,7 @@ def main():
         parser.error(f"unknown languages {sorted(unknown)}; choose from {LANGUAGES}")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     cluster = Cluster(arguments.work / "state", arguments.port, arguments.secure)
-    results = run_all(arguments.languages, cluster, arguments.work, arguments.k)
+    results = run_all(arguments.languages, cluster, arguments.work, arguments.k, arguments.proxies)
     failures = [report for report in results if report]
     if failures:
         # Segments also end in .log, so the search must not descend into the data directories.

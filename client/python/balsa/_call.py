@@ -41,6 +41,7 @@ class Call(Generic[Response]):
         self.size = 0
         self.arrived = False
         self.timeout = 0.0
+        self.is_stuck = False
         self.transferred_before = 0
         self.release: Callable[[], object] | None = None
         # Set by the cluster: whose leaders the call depends on, and the known term of its coordinator.

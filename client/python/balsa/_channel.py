@@ -20,7 +20,7 @@ _OPTIONS = {
 }
 # The largest value that does not turn keepalive off.
 _NO_PINGS_MS = 2**31 - 2
-_PROBE = "/grpc.health.v1.Health/Check"
+PROBE = "/grpc.health.v1.Health/Check"
 _PROBE_TIMEOUT = 120.0
 
 OnEnd = Callable[[bytes | AttemptError], None]
@@ -48,13 +48,13 @@ class Channel:
         """Returns a function that cancels the call."""
         return self._observe(self._channel.unary_unary(path).future(message, timeout, headers), on_end)
 
-    def probe(self, on_end: OnEnd) -> None:
+    def probe(self, on_end: OnEnd, timeout: float = _PROBE_TIMEOUT) -> None:
         """Waits for a failed connection to return.
 
         That also makes gRPC serve its socket, which it otherwise does only every five seconds. See
         findings/grpc-python-reconnects-slowly.sh.
         """
-        self._observe(self._channel.unary_unary(_PROBE).future(b"", _PROBE_TIMEOUT, wait_for_ready=True), on_end)
+        self._observe(self._channel.unary_unary(PROBE).future(b"", timeout, wait_for_ready=True), on_end)
 
     def close(self) -> threading.Thread | None:
         """Returns the thread that waits for the callbacks, and for a write to a blocked socket."""

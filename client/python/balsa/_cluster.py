@@ -6,6 +6,8 @@ import time
 from collections.abc import Callable, Collection, Iterable
 from typing import Any, NamedTuple
 
+from google.protobuf.empty_pb2 import Empty
+
 from ._call import Call, Response, Traffic
 from ._deadline import expired
 from ._errors import AttemptError, BalsaError, is_authentication_failure, of_partition
@@ -26,6 +28,9 @@ _RECONNECT_INTERVAL = 2.0
 _MAX_RECONNECT_INTERVAL = 30.0
 _COORDINATOR_MAX_AGE = 10.0
 _MAX_BACKOFF = 1.0
+_PROBE_ROUNDS = 3
+_PROBES_PER_ROUND = 8
+_PROBE_ROUND_TIMEOUT = 2.0
 # With its id, stands for the address of a broker that lacks this client's listener.
 _UNLISTED = "broker "
 
@@ -62,9 +67,11 @@ class Cluster:
         self._searches: dict[type, Call[Any]] = {}
         # The name and the coordinator's term of the latest subject of each kind.
         self._terms: dict[str, tuple[str, int]] = {}
+        # The latest backoff of each type of request that brokers are rejecting with THROTTLED.
+        self._throttled: dict[type, float] = {}
         # The partitions for which the latest metadata named no leader.
         self.leaderless: set[TopicPartition] = set()
-        self._transport = Transport(security, client_id)
+        self._transport = Transport(security, client_id, single_address)
         self._lock = threading.Lock()
         self._endpoints = list(self._bootstrap)
         self._current = random.choice(self._bootstrap)
@@ -223,14 +230,18 @@ class Cluster:
         try:
             response = self._transport.result(call)
         except AttemptError as error:
+            if error.reason == "THROTTLED":
+                longer = min(2 * self._throttled.get(type(call.request), 0), _MAX_BACKOFF)
+                error.backoff = self._throttled[type(call.request)] = max(error.backoff, longer)
             if error.retriable or error.reason == "TLS_HANDSHAKE_FAILED":
                 self.progress.stalled(subjects, call.endpoint, error)
-                self.avoid(call.endpoint, error)
+                self.avoid(call.endpoint, None if call.is_stuck else error)
                 if subject:
                     self._searches.clear()
                     if call.coordinator_term is not None:
                         self._terms[subject[0]] = subject[1], call.coordinator_term
             raise
+        self._throttled.pop(type(call.request), None)
         self.progress.succeeded(subjects)
         return response
 
@@ -309,6 +320,8 @@ class Cluster:
         partitions = [partition] if partition else []
         hint, broker, definite, backoff, factor = "", "", True, 0.0, 1
         while True:
+            if self.single_address and not idempotent:
+                self._await_healthy_proxy(deadline)
             limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
             if idempotent and Traffic.of(request) is Traffic.CONTROL:
                 limit = min(limit, factor * REQUEST_TIMEOUT)
@@ -341,6 +354,20 @@ class Cluster:
                 # Closing the client does not undo an earlier attempt.
                 error.definitely_not_written &= definite
                 raise
+
+    def _await_healthy_proxy(self, deadline: float) -> None:
+        """Precedes a call that is unsafe to abandon. A proxy needs time, or failed calls, to notice a frozen broker."""
+        timeout = min(_PROBE_ROUND_TIMEOUT, (deadline - time.monotonic()) / (2 * _PROBE_ROUNDS))
+        for _ in range(_PROBE_ROUNDS):
+            probes = [self.start(Empty(), Empty, "", timeout) for _ in range(_PROBES_PER_ROUND)]
+            reasons = set()
+            for probe in probes:
+                try:
+                    probe.result()
+                except AttemptError as error:
+                    reasons.add(error.reason)
+            if reasons.isdisjoint({"DEADLINE_EXCEEDED", "UNAVAILABLE"}):
+                return
 
     def _store(self, requested: Collection[str], response: GetMetadataResponse) -> bool:
         """Returns whether the broker knows the controller and the latest leaders."""

@@ -2,22 +2,28 @@ import logging
 import math
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from google.protobuf.empty_pb2 import Empty
+
+from ._attempt import AttemptTimeout
 from ._call import OVERDUE_AFTER, Call, Traffic
-from ._channel import Channel
+from ._channel import PROBE, Channel
 from ._errors import AttemptError
 from ._window import INITIAL_WINDOW, MAX_FACTOR, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
 from .v1.fetch_pb2 import FetchRequest
+from .v1.queue_pb2 import ReceiveRequest
 
 log = logging.getLogger("balsa")
 
 _MAX_SILENCE = 2.0
 _TCP_TIMEOUT = 3.0
+_EXTRA_PROBE_TIMEOUT = 3.0
 # gRPC reports these without a response from the broker.
 _LOCAL_FAILURES = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED")
 
@@ -31,6 +37,9 @@ class _Connection:
     calls: set[Call[Any]] = field(default_factory=set)
     # Infinite while a probe is in flight.
     next_probe: float = -math.inf
+    # When the latest probe was sent, and the latest one that got a response.
+    last_probe: float = -math.inf
+    confirmed: float = -math.inf
     # The following fields describe the time since heard.
     probed: float | None = None
     # When the broker first responded on another connection after that probe.
@@ -42,10 +51,12 @@ class _Connection:
 class Link:
     """The connections to one broker, and the detection of their failures. See the client contract.
 
-    The caller holds the lock, which must be reentrant.
+    The caller holds the lock, which must be reentrant. Behind a proxy, each call may reach another broker.
     """
 
-    def __init__(self, connect: Callable[[float | None], Channel], lock: AbstractContextManager[Any]) -> None:
+    def __init__(
+        self, connect: Callable[[float | None], Channel], lock: AbstractContextManager[Any], may_be_proxy: bool
+    ) -> None:
         self.window = TransferWindow()
         self.unreachable = False
         self.heard = -math.inf
@@ -54,6 +65,8 @@ class Link:
         self.needed = time.monotonic()
         self._connect = connect
         self._lock = lock
+        self._may_be_proxy = may_be_proxy
+        self._attempt_timeouts: dict[type, AttemptTimeout] = defaultdict(AttemptTimeout)
         self._connections: dict[Traffic, _Connection] = {}
         # A new connection, which shows whether the broker or only the control connection is silent.
         self._spare: _Connection | None = None
@@ -73,7 +86,7 @@ class Link:
 
     def start(self, call: Call[Any], message: bytes, timeout: float, headers: object) -> None:
         """The window may shorten the timeout of a transfer."""
-        traffic, kind = Traffic.of(call.request), call.request.DESCRIPTOR
+        traffic = Traffic.of(call.request)
         connection = self._connection(traffic, call.started, self._factors.get(type(call.request), 1))
         call.size, call.transferred_before = len(message), self.window.transferred
         if traffic is not Traffic.CONTROL:
@@ -81,9 +94,8 @@ class Link:
             timeout = min(timeout, call.wait + max(self.window.timeout, allowance))
         call.timeout = timeout
         connection.calls.add(call)
-        (service,) = kind.file.services_by_name.values()
-        path = f"/{service.full_name}/{kind.name.removesuffix('Request')}"
-        call.release = connection.channel.call(path, message, timeout, headers, partial(self._ended, connection, call))
+        on_end = partial(self._ended, connection, call)
+        call.release = connection.channel.call(_path(call.request), message, timeout, headers, on_end)
 
     def check(self, now: float, anyone_heard: float) -> None:
         """Probes, and closes the connections that have failed. anyone_heard is the last response of any broker."""
@@ -91,6 +103,9 @@ class Link:
             for call in [call for call in connection.calls if now >= call.started + call.timeout + OVERDUE_AFTER]:
                 error = AttemptError("DEADLINE_EXCEEDED", f"the request to {call.endpoint} timed out", False)
                 self._ended(connection, call, error)
+            # A recent probe has got through, so neither the link nor the proxy holds the calls up.
+            if self._may_be_proxy and now < connection.confirmed + 2 * OVERDUE_AFTER:
+                self._abandon_stuck(connection, now)
         for connection in list(self._retired):
             repeatable = all(call.repeatable for call in connection.calls)
             if not connection.calls or (repeatable and self._is_dead(connection, now)):
@@ -139,9 +154,24 @@ class Link:
             self._connections[traffic] = _Connection(traffic, self._connect(tcp_timeout), now)
         return self._connections[traffic]
 
+    def _abandon_stuck(self, connection: _Connection, now: float) -> None:
+        awaited = [call for call in connection.calls if not call.done()]
+        uploading = self.window.allowance(sum(call.size for call in awaited))
+        for call in awaited:
+            kind = type(call.request)
+            # The records of an abandoned receive stay locked, so it gets twice the time.
+            timeout = self._attempt_timeouts[kind].seconds(call.started) * (2 if kind is ReceiveRequest else 1)
+            if call.repeatable and kind is not Empty and now >= call.started + call.wait + timeout + uploading:
+                # One call stays open, so that a late response can raise the timeout.
+                if not any(each.is_stuck and type(each.request) is kind for each in self.calls()):
+                    call.release = None
+                call.is_stuck = True
+                call.abandon("the broker behind that address does not respond")
+
     def _send_probes(self, now: float) -> None:
         for connection in self._all():
-            quiet = now >= connection.heard + OVERDUE_AFTER
+            # Only a probe shows that no response is arriving, which _abandon_stuck needs to know.
+            quiet = self._may_be_proxy or now >= connection.heard + OVERDUE_AFTER
             overdue = quiet and any(call.is_overdue(now) for call in connection.calls)
             if overdue or connection.failed or connection.probed is not None:
                 self._probe(connection, now)
@@ -149,10 +179,13 @@ class Link:
             self._probe(self._connection(Traffic.CONTROL, now), now)
 
     def _probe(self, connection: _Connection, now: float) -> None:
-        def ended(outcome: bytes | AttemptError) -> None:
+        def ended(is_extra: bool, outcome: bytes | AttemptError) -> None:
             with self._lock:
-                connection.next_probe = now + OVERDUE_AFTER
+                if not is_extra:
+                    connection.next_probe = now + OVERDUE_AFTER
                 self._observe(connection, outcome)
+                if _is_response(outcome):
+                    connection.confirmed = max(connection.confirmed, now)
                 if isinstance(outcome, bytes) and connection.heard < now + OVERDUE_AFTER:
                     # The probe did not wait behind the earlier requests, so they wait at the broker.
                     for call in connection.calls:
@@ -161,8 +194,12 @@ class Link:
         if connection.probed is None:
             connection.probed = now
         if now >= connection.next_probe:
-            connection.next_probe = math.inf
-            connection.channel.probe(ended)
+            connection.next_probe, connection.last_probe = math.inf, now
+            connection.channel.probe(partial(ended, False))
+        elif self._may_be_proxy and now >= connection.last_probe + OVERDUE_AFTER:
+            # The probe in flight may have reached a frozen broker.
+            connection.last_probe = now
+            connection.channel.probe(partial(ended, True), _EXTRA_PROBE_TIMEOUT)
 
     def _check_control(self, control: _Connection, probed: float, now: float, anyone_heard: float) -> None:
         # A short pause of the broker must not turn an administrative change into an error.
@@ -208,7 +245,8 @@ class Link:
         if connection.traffic is Traffic.DOWNLOAD:
             # The probe may wait behind one record of any size. Only a large fetch is worth repeating smaller.
             size = sum(call.request.max_bytes for call in connection.calls if isinstance(call.request, FetchRequest))
-            if size <= INITIAL_WINDOW:
+            # A load balancer acknowledges the packets for a frozen broker, so there any fetch is.
+            if size <= (0 if self._may_be_proxy else INITIAL_WINDOW):
                 return False
         factor = max((self._factors.get(type(call.request), 1) for call in connection.calls), default=1)
         return now >= connection.probed + factor * _MAX_SILENCE + self.window.allowance(size)
@@ -224,7 +262,7 @@ class Link:
             self._factors[kind] = min(2 * self._factors.get(kind, 1), MAX_FACTOR)
 
     def _observe(self, connection: _Connection, outcome: bytes | AttemptError) -> None:
-        if isinstance(outcome, AttemptError) and outcome.reason in _LOCAL_FAILURES:
+        if isinstance(outcome, AttemptError) and not _is_response(outcome):
             connection.failed |= outcome.reason == "UNAVAILABLE"
             return
         self.heard = connection.heard = time.monotonic()
@@ -244,6 +282,10 @@ class Link:
                 return
             connection.calls.remove(call)
             self._observe(connection, outcome)
+            if _is_response(outcome):
+                self._attempt_timeouts[type(call.request)].responded(self.heard - call.started - call.wait, self.heard)
+            if call.is_stuck:
+                return
             if isinstance(outcome, bytes):
                 self._measure(connection.traffic, call, len(outcome), getattr(result, "waited_ms", None))
             elif connection.traffic is not Traffic.CONTROL:
@@ -269,6 +311,17 @@ class Link:
                 self.window.shrink()
                 self._double_factors({type(call.request)})
                 self._retired.append(self._connections.pop(connection.traffic))
+
+
+def _is_response(outcome: bytes | AttemptError) -> bool:
+    return isinstance(outcome, bytes) or outcome.reason not in _LOCAL_FAILURES
+
+
+def _path(request: Any) -> str:
+    if isinstance(request, Empty):
+        return PROBE
+    (service,) = request.DESCRIPTOR.file.services_by_name.values()
+    return f"/{service.full_name}/{request.DESCRIPTOR.name.removesuffix('Request')}"
 
 
 def _close(connection: _Connection, cause: str, reason: str) -> threading.Thread | None:

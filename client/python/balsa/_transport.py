@@ -22,7 +22,8 @@ _CLOSE_TIMEOUT = 1.0
 class Transport:
     """One link per address. Thread-safe."""
 
-    def __init__(self, security: Security | None, client_id: str) -> None:
+    def __init__(self, security: Security | None, client_id: str, single_address: bool) -> None:
+        self._single_address = single_address
         self._headers = [("balsa-client-id-bin", client_id[:_MAX_CLIENT_ID_CHARS].encode())] if client_id else []
         self._credentials = None if security is None else Credentials(security)
         self._lock = threading.RLock()
@@ -107,7 +108,7 @@ class Transport:
 
     def _link(self, endpoint: str) -> Link:
         if endpoint not in self._links:
-            self._links[endpoint] = Link(partial(self._connect, endpoint), self._lock)
+            self._links[endpoint] = Link(partial(self._connect, endpoint), self._lock, self._single_address)
         self._links[endpoint].needed = time.monotonic()
         return self._links[endpoint]
 

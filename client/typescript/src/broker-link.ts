@@ -10,6 +10,7 @@ const SILENCE_MS = 2_000;
 const AVOID_MS = 10_000;
 
 export interface LinkContext {
+  isSingleAddress(): boolean;
   open(endpoint: string): Channel;
   /** Milliseconds, without the pauses of this process. */
   clock(): number;
@@ -35,7 +36,7 @@ export class BrokerLink {
     this.endpoint = endpoint;
     this.windows = windows ?? { upload: new TransferWindow(), download: new TransferWindow() };
     this.#context = context;
-    const connection = () => new Connection(endpoint, () => context.open(endpoint), context.clock, this.windows);
+    const connection = () => new Connection(endpoint, context.isSingleAddress(), () => context.open(endpoint), context.clock, this.windows);
     this.#both = [(this.#data = connection()), (this.#control = connection())];
   }
 

@@ -1,12 +1,16 @@
 import { Metadata } from '@grpc/grpc-js';
+import type { AttemptTimeout } from './attempt-timeout.js';
 import { cancelled, onAbort } from './cancellation.js';
 import type { Channel, ChannelState, WireRequest } from './channel.js';
-import { amend, BalsaError } from './errors.js';
+import { amend, BalsaError, hasReason } from './errors.js';
 import { now } from './sync.js';
 import { INITIAL_BYTES, type TransferWindow } from './transfer-window.js';
 
 export const OVERDUE_MS = 500;
 const MAX_TIMEOUT_FACTOR = 32;
+const EXTRA_PROBE_TIMEOUT_MS = 3_000;
+/** How long a new connection to a load balancer may wait for its broker. */
+const BALANCED_CONNECT_MS = 2_000;
 const ALLOWANCE_MS_PER_WINDOW = 4_000;
 /** Fewer bytes between two checks may be only pings and the responses to probes. */
 const MIN_FLOW_BYTES = 256;
@@ -28,17 +32,22 @@ export interface Request extends WireRequest {
   readonly signal?: AbortSignal;
   /** Polled while the call is overdue and has no response. True abandons it. */
   readonly superseded?: (broker: string) => boolean;
+  /** Only behind a proxy, for a request that is safe to repeat. */
+  readonly attempt?: { readonly timeout: AttemptTimeout; readonly onStuck: () => void };
 }
 
 interface Call {
   readonly request: Request;
   readonly settle: (outcome: Uint8Array | BalsaError) => void;
+  sentAt: number;
   overdueAt: number;
   timeoutAt: number;
   /** When the response began to arrive, and the bytes on the connection since. */
   receiving?: { readonly since: number; bytes: number };
   /** Set once the request is sent. */
   cancel?: () => void;
+  /** The call was abandoned, and stays open so that a late response can raise the attempt timeout. */
+  isMeasuring?: boolean;
 }
 
 export function probeRequest(deadline = Infinity): WireRequest {
@@ -60,6 +69,8 @@ export class Connection {
   /** Since when, on the clock of deadlines, the connection is wanted but not established. */
   connectingSince: number | undefined;
   readonly #endpoint: string;
+  /** Whether each connection or call may reach another broker. */
+  readonly #mayBeProxy: boolean;
   readonly #open: () => Channel;
   readonly #clock: () => number;
   readonly #windows: Windows;
@@ -68,10 +79,14 @@ export class Connection {
   #channel: Channel | undefined;
   #cancelProbe: (() => void) | undefined;
   #checkedAt = 0;
+  #probedAt = -Infinity;
+  #connectBy: number | undefined;
+  #connectFactor = 1;
   #uploadingBytes = 0;
   #uploadTimeoutMs = 0;
 
-  constructor(endpoint: string, open: () => Channel, clock: () => number, windows: Windows) {
+  constructor(endpoint: string, mayBeProxy: boolean, open: () => Channel, clock: () => number, windows: Windows) {
+    this.#mayBeProxy = mayBeProxy;
     this.#endpoint = endpoint;
     this.#open = open;
     this.#clock = clock;
@@ -102,7 +117,13 @@ export class Connection {
 
   /** Also starts to connect. */
   state(): ChannelState {
-    const state = (this.#channel ??= this.#open()).state();
+    let state = (this.#channel ??= this.#open()).state();
+    if (state === 'ready') this.#connectFactor = 1;
+    if (state !== 'connecting' || !this.#mayBeProxy) this.#connectBy = undefined;
+    else if (this.#clock() >= (this.#connectBy ??= this.#clock() + BALANCED_CONNECT_MS * this.#connectFactor)) {
+      this.#connectFactor = Math.min(2 * this.#connectFactor, MAX_TIMEOUT_FACTOR);
+      state = 'stuck';
+    }
     this.connectingSince = state === 'ready' ? undefined : (this.connectingSince ?? now());
     if (state === 'stuck') this.close(new BalsaError('NETWORK', `Cannot connect to ${this.#endpoint}`), true);
     return state;
@@ -116,7 +137,7 @@ export class Connection {
         if (outcome instanceof BalsaError) reject(outcome);
         else resolve(outcome);
       };
-      const call: Call = { request, settle, overdueAt: Infinity, timeoutAt: Infinity };
+      const call: Call = { request, settle, sentAt: Infinity, overdueAt: Infinity, timeoutAt: Infinity };
       this.#calls.add(call);
       this.#unsent.add(call);
       stopListening = onAbort(request.signal, (signal) => this.#abandon(call, cancelled(signal, !call.cancel)));
@@ -138,21 +159,29 @@ export class Connection {
       if (isOversized(call, time)) return this.giveUp(`The link to ${this.#endpoint} has become too slow for a fetch`);
       // A response may wait behind those of earlier calls.
       isFlowing ||= call.receiving !== undefined && bytes >= MIN_FLOW_BYTES;
-      if (isFlowing) {
+      if (isFlowing && !call.isMeasuring) {
         call.overdueAt = Math.max(call.overdueAt, time + OVERDUE_MS);
         call.timeoutAt = Math.max(call.timeoutAt, time + timeoutMs);
       }
-      if (time >= call.timeoutAt) this.#onTimeout(call.request);
+      if (time >= call.timeoutAt && !call.isMeasuring) this.#onTimeout(call.request);
       if (time >= call.timeoutAt || now() >= deadline) {
         this.#abandon(call, new BalsaError('TIMEOUT', `The request to ${this.#endpoint} timed out`));
       } else if (time >= call.overdueAt) {
         wasOverdue = true;
-        if (call.receiving || !superseded?.(this.#endpoint)) continue;
-        this.#abandon(call, new BalsaError('NOT_LEADER', `The leader changed during a request to ${this.#endpoint}`));
+        if (call.receiving) continue;
+        if (superseded?.(this.#endpoint)) {
+          this.#abandon(call, new BalsaError('NOT_LEADER', `The leader changed during a request to ${this.#endpoint}`));
+        } else this.#abandonIfStuck(call, time);
       }
     }
     this.#admit();
     if (wasOverdue && time - this.heardAt >= OVERDUE_MS) this.probe();
+    if (this.#mayBeProxy && this.pendingProbe && time - this.#probedAt >= OVERDUE_MS) {
+      // The probe in flight may have reached a frozen broker.
+      this.#probedAt = time;
+      const ignore = () => {};
+      this.#channel!.send(probeRequest(now() + EXTRA_PROBE_TIMEOUT_MS), ignore, ignore);
+    }
   }
 
   /** Makes a live broker send something: a response, or the settings of a new connection. */
@@ -167,6 +196,7 @@ export class Connection {
       this.#cancelProbe = this.pendingProbe = undefined;
       if (!(outcome instanceof BalsaError && outcome.reason === 'NETWORK')) this.confirmedAt = since;
     };
+    if (!this.#cancelProbe) this.#probedAt = since;
     this.#cancelProbe ??= channel.send(probeRequest(), () => {}, onEnd);
   }
 
@@ -184,7 +214,7 @@ export class Connection {
     for (const call of this.#calls) this.#abandon(call, error);
     this.#cancelProbe?.();
     this.#channel?.close(reset);
-    this.#channel = this.#cancelProbe = this.pendingProbe = undefined;
+    this.#channel = this.#cancelProbe = this.pendingProbe = this.#connectBy = undefined;
   }
 
   #admit(): void {
@@ -198,9 +228,9 @@ export class Connection {
   }
 
   #send(call: Call): void {
-    const { direction, body, waitMs, timeoutMs } = call.request;
+    const { direction, body, waitMs, timeoutMs, attempt } = call.request;
     const { upload, download } = this.#windows;
-    const sentAt = this.#clock();
+    const sentAt = (call.sentAt = this.#clock());
     let measure: ReturnType<TransferWindow['begin']> | undefined;
     call.overdueAt = sentAt + waitMs + OVERDUE_MS;
     call.timeoutAt = sentAt + waitMs + timeoutMs;
@@ -216,6 +246,9 @@ export class Connection {
       if (direction === 'download') measure = download.begin(this.#clock());
     };
     call.cancel = this.#channel!.send(call.request, onHeaders, (outcome) => {
+      if (!hasReason(outcome, 'NETWORK', 'TIMEOUT')) {
+        attempt?.timeout.responded(this.#clock() - sentAt - waitMs, this.#clock());
+      }
       if (this.#end(call, outcome) && !(outcome instanceof BalsaError)) {
         const time = this.#clock();
         this.timeoutFactor = 1;
@@ -224,6 +257,20 @@ export class Connection {
       }
       this.#admit();
     });
+  }
+
+  #abandonIfStuck(call: Call, time: number): void {
+    const { attempt, waitMs } = call.request;
+    if (!attempt || time - this.heardAt >= OVERDUE_MS || this.receiving > 0) return;
+    if (time < call.sentAt + waitMs + attempt.timeout.ms(call.sentAt) + this.#uploadAllowanceMs()) return;
+    const message = `The broker behind ${this.#endpoint} does not respond`;
+    const error = new BalsaError('NETWORK', message, { definitelyNotWritten: false });
+    attempt.onStuck();
+    if (attempt.timeout.isMeasuring) return this.#abandon(call, error);
+    this.#end(call, error);
+    this.#calls.add(call);
+    call.overdueAt = Infinity;
+    call.isMeasuring = attempt.timeout.isMeasuring = true;
   }
 
   #uploadAllowanceMs(): number {
@@ -243,6 +290,10 @@ export class Connection {
   /** Returns false if the call had ended before. */
   #end(call: Call, outcome: Uint8Array | BalsaError): boolean {
     if (!this.#calls.delete(call)) return false;
+    if (call.isMeasuring) {
+      call.request.attempt!.timeout.isMeasuring = false;
+      return true;
+    }
     this.#unsent.delete(call);
     if (call.cancel && call.request.direction === 'upload') this.#uploadingBytes -= call.request.body.length;
     call.settle(outcome);

@@ -300,7 +300,7 @@ export class PartitionWriter {
       const endpoint = cluster.leader(target);
       // Without idempotence, an abandoned write could not be repeated.
       const superseded = () => cluster.hasLeft(target, endpoint) && acks === AckLevel.QUORUM;
-      const options = { endpoint, superseded, onRouted, ...limits };
+      const options = { endpoint, superseded, onRouted, mayDuplicate: acks !== AckLevel.QUORUM, ...limits };
       const transactionalId = this.#transaction?.producer.transactionalId;
       const { results } = await cluster
         .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs, transactionalId }, options)

@@ -1,6 +1,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { credentials, Metadata } from '@grpc/grpc-js';
+import { AttemptTimeout } from './attempt-timeout.js';
 import { BrokerLink, type LinkContext } from './broker-link.js';
 import { throwIfCancelled, untilCancelled } from './cancellation.js';
 import { Channel } from './channel.js';
@@ -23,6 +24,8 @@ const CONNECT_POLL_MS = 10;
 const CONNECT_GRACE_MS = 250;
 /** How long a single address may lead to no leader before the client connects again. */
 const LEADERLESS_MS = 2_000;
+/** The probes that precede a request that is unsafe to repeat, in single-address mode. */
+const PROBE_ROUNDS = { count: 3, probes: 8, timeoutMs: 2_000 };
 /** Headers are limited, and brokers ignore the rest. */
 const MAX_CLIENT_ID_CHARS = 256;
 
@@ -37,6 +40,8 @@ export interface CallOptions {
   signal?: AbortSignal;
   /** For a request that is unsafe to repeat: probes the connection first, and applies no request timeout. */
   once?: boolean;
+  /** For a write without idempotence, which is never abandoned before its timeout. */
+  mayDuplicate?: boolean;
   /** Sets the request's `maxBytes`, given the bytes that the link carries in about a second. */
   maxBytes?: (windowBytes: number) => number;
   /** Polled while the call is overdue. True abandons it with `NOT_LEADER` and an unknown outcome. */
@@ -56,11 +61,14 @@ export class Transport {
   /** Replaced links whose calls have yet to end. */
   readonly #retired = new Set<BrokerLink>();
   readonly #linkContext: LinkContext = {
+    isSingleAddress: () => this.#singleAddress,
     open: (endpoint) => new Channel(endpoint, this.#credentials?.forChannel(endpoint) ?? credentials.createInsecure()),
     clock: clockWithoutPauses(),
     anotherResponds: (endpoint, since) =>
       this.#endpoints.some((other) => other !== endpoint && this.#link(other).responds(since)),
   };
+  /** By method. */
+  readonly #attemptTimeouts = new Map<string, AttemptTimeout>();
   /** By method, the last broker that was chosen in turn. */
   readonly #turns = new Map<string, string>();
   readonly #firstTurn = Math.random();
@@ -129,12 +137,13 @@ export class Transport {
       ? await this.#authenticate(this.#credentials, connectBy, signal)
       : new Metadata();
     metadata.set('balsa-client-id-bin', this.#clientId);
+    if (options.once && this.#singleAddress) await this.#awaitHealthyProxy(method.name, connectBy, signal);
     const link = await this.#connect(method.name, preferred, connectBy, signal);
     if (options.direct && link.endpoint !== preferred) {
       throw new BalsaError('NETWORK', `The connection to ${preferred} was lost`);
     }
     options.onRouted?.(link.endpoint);
-    if (options.once) await this.#probe(link, deadline, signal);
+    if (options.once && !this.#singleAddress) await this.#probe(link, deadline, signal);
     this.#checkOpen(signal);
     const limit = maxBytes?.(link.downloadBytes);
     const response = await link.call({
@@ -149,6 +158,7 @@ export class Transport {
       deadline,
       signal,
       superseded,
+      attempt: this.#singleAddress && !options.once && !options.mayDuplicate ? this.#attempt(method.name) : undefined,
     });
     try {
       return fromBinary(method.output, response);
@@ -169,6 +179,27 @@ export class Transport {
     this.#closed = true;
     this.#closing.notifyAll();
     for (const link of [...this.#links.values(), ...this.#retired]) link.close();
+  }
+
+  #attempt(method: string) {
+    // The records of an abandoned receive stay locked, so it gets twice the time.
+    const timeout = this.#attemptTimeouts.get(method) ?? new AttemptTimeout(method === 'Receive' ? 2 : 1);
+    this.#attemptTimeouts.set(method, timeout);
+    return { timeout, onStuck: () => this.foundNoLeader() };
+  }
+
+  /** A proxy needs time, or failed calls, to notice a frozen broker. Rejects if no probe gets a response. */
+  async #awaitHealthyProxy(method: string, deadline: number, signal?: AbortSignal): Promise<void> {
+    const { count, probes, timeoutMs } = PROBE_ROUNDS;
+    for (let round = 1; ; round++) {
+      const link = await this.#connect(method, undefined, deadline, signal);
+      const until = Math.min(deadline, now() + timeoutMs);
+      const results = await Promise.allSettled(Array.from({ length: probes }, () => this.#probe(link, until, signal)));
+      const failures = results.filter((result) => result.status === 'rejected');
+      if (failures.length > 0 && round < count && now() < deadline) continue;
+      if (failures.length === probes) throw failures[0]!.reason;
+      return;
+    }
   }
 
   async #probe(link: BrokerLink, deadline: number, signal?: AbortSignal): Promise<void> {

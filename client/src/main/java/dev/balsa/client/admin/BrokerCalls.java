@@ -9,6 +9,7 @@ import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.v1.BrokerMetadata;
@@ -303,9 +304,15 @@ final class BrokerCalls implements AutoCloseable {
 
     private <Q, R> R attempt(String endpoint, MethodDescriptor<Q, R> method, Q request, long deadlineNanos)
             throws AttemptFailedException {
+        Connection connection = channels.get(endpoint);
+        try {
+            connection.awaitHealthyProxy(method, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime()));
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException("interrupted while probing " + endpoint, e);
+        }
         long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
         ClientCall<Q, R> call =
-                channels.get(endpoint).newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
+                connection.newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
         try {
             return ClientCalls.blockingUnaryCall(call, request);
         } catch (StatusRuntimeException e) {

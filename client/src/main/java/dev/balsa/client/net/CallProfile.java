@@ -6,6 +6,8 @@ import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ReceiveRequest;
+import io.grpc.MethodDescriptor;
+import java.util.regex.Pattern;
 
 /**
  * What to expect of a call.
@@ -19,8 +21,20 @@ record CallProfile(long waitMs, int uploadBytes, boolean isDownload, int fetchBy
     /** For streams and probes. */
     static final CallProfile NEVER_OVERDUE = new CallProfile(Ticker.NEVER, 0, false);
 
+    private static final Pattern REPEATABLE = Pattern.compile("(Get|List|Describe|Find|Fetch|Init).*|CheckStop|Produce"
+            + "|GroupHeartbeat|LeaveGroup|CommitOffsets|Receive|Acknowledge|EndTransaction|WriteTransaction");
+
     private CallProfile(long waitMs, int uploadBytes, boolean isDownload) {
         this(waitMs, uploadBytes, isDownload, 0);
+    }
+
+    /**
+     * Returns whether a call may be repeated while the first attempt is still running. The client uses the unary
+     * {@code Produce} only for idempotent writes.
+     */
+    static boolean isRepeatable(MethodDescriptor<?, ?> method) {
+        String name = method.getBareMethodName();
+        return name != null && REPEATABLE.matcher(name).matches();
     }
 
     static CallProfile of(Object request) {

@@ -83,7 +83,7 @@ public final class ClientNetwork implements AutoCloseable {
     }
 
     synchronized Connection newConnection(String endpoint, ChannelFactory channels) {
-        Connection connection = new Connection(endpoint, channels, clock, ticker, this::closeIdle);
+        Connection connection = new Connection(endpoint, singleAddress, channels, clock, ticker, this::closeIdle);
         monitor(endpoint).add(connection);
         if (closed) {
             connection.close();
@@ -93,7 +93,7 @@ public final class ClientNetwork implements AutoCloseable {
 
     private synchronized BrokerMonitor monitor(String endpoint) {
         return monitors.computeIfAbsent(
-                endpoint, key -> new BrokerMonitor(new Connection(key, factory, clock, ticker, sinceMs -> {}), ticker));
+                endpoint, key -> new BrokerMonitor(new Connection(key, singleAddress, factory, clock, ticker, sinceMs -> {}), ticker));
     }
 
     public boolean isSingleAddress() {

@@ -8,12 +8,16 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +36,10 @@ public final class Connection {
     private static final long UPLOAD_MS_PER_WINDOW = 4_000;
     private static final int MAX_DOUBLINGS = 5;
     private static final long PROBE_TIMEOUT_MS = 120_000;
+    private static final long EXTRA_PROBE_TIMEOUT_MS = 3_000;
+    private static final int PROBE_ROUNDS = 3;
+    private static final int PROBES_PER_ROUND = 8;
+    private static final long PROBE_ROUND_MS = 2_000;
 
     /** The content of the response does not matter, so the client needs no dependency on the health service. */
     private static final MethodDescriptor<Empty, Empty> PROBE = MethodDescriptor.newBuilder(
@@ -42,12 +50,16 @@ public final class Connection {
             .build();
 
     private final String endpoint;
+    /** Whether each call may reach another broker. */
+    private final boolean mayBeProxy;
+
     private final ChannelFactory factory;
     private final ClientClock clock;
     private final Ticker ticker;
     private final LongConsumer onDead;
     private final TransferWindow window = new TransferWindow();
     private final Set<MonitoredCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+    private final Map<String, AttemptTimeout> attemptTimeouts = new ConcurrentHashMap<>();
     private final AtomicInteger doublings = new AtomicInteger();
     private final AtomicBoolean lost = new AtomicBoolean();
     /** The size of a stream's overdue request until the next tick; otherwise -1. */
@@ -62,11 +74,13 @@ public final class Connection {
     private volatile long probedAtMs = Ticker.NEVER;
     private long brokerRespondedAtMs;
     private long probeDelayMs;
+    private long lastProbeAtMs;
 
     /** @param onDead receives the time since which the connection was silent */
-    Connection(String endpoint, ChannelFactory factory, ClientClock clock, Ticker ticker, LongConsumer onDead) {
+    Connection(String endpoint, boolean mayBeProxy, ChannelFactory factory, ClientClock clock, Ticker ticker, LongConsumer onDead) {
         this.onDead = onDead;
         this.endpoint = endpoint;
+        this.mayBeProxy = mayBeProxy;
         this.factory = factory;
         this.clock = clock;
         this.ticker = ticker;
@@ -117,6 +131,44 @@ public final class Connection {
     /** Returns whether a response is arriving, however slowly. */
     public boolean isReceiving() {
         return calls.stream().anyMatch(call -> call.isReceiving(ticker.nowMs()));
+    }
+
+    /** Returns whether this may be the connection to a proxy that works, so that a silent call is a broker's fault. */
+    public boolean isResponsiveProxy() {
+        return mayBeProxy && ticker.nowMs() - receivedAtMs < OVERDUE_MS && !isReceiving();
+    }
+
+    /** Returns null unless the calls of this method are abandoned and repeated behind a proxy. */
+    @Nullable
+    AttemptTimeout attemptTimeout(MethodDescriptor<?, ?> method) {
+        return mayBeProxy && CallProfile.isRepeatable(method)
+                ? attemptTimeouts.computeIfAbsent(method.getFullMethodName(), name -> new AttemptTimeout())
+                : null;
+    }
+
+    /**
+     * Prepares a call that is unsafe to abandon. A proxy needs time, or failed calls, to notice a frozen broker, so this
+     * waits until it responds to a whole round of probes, or for 6 s. Does nothing outside single-address mode.
+     */
+    public void awaitHealthyProxy(MethodDescriptor<?, ?> method, long timeoutMs) throws InterruptedException {
+        if (!mayBeProxy || CallProfile.isRepeatable(method)) {
+            return;
+        }
+        for (int round = 0; round < PROBE_ROUNDS; round++) {
+            long roundMs = Math.min(PROBE_ROUND_MS, timeoutMs / (2 * PROBE_ROUNDS));
+            BlockingQueue<Status.Code> results = new ArrayBlockingQueue<>(PROBES_PER_ROUND);
+            for (int i = 0; i < PROBES_PER_ROUND; i++) {
+                sendProbe(newCall(PROBE, Empty.getDefaultInstance(), roundMs), results::add);
+            }
+            boolean isHealthy = true;
+            for (int i = 0; i < PROBES_PER_ROUND; i++) {
+                Status.Code code = results.take();
+                isHealthy &= code != Status.Code.DEADLINE_EXCEEDED && code != Status.Code.UNAVAILABLE;
+            }
+            if (isHealthy) {
+                return;
+            }
+        }
     }
 
     /** Reports, repeatedly, that the oldest request of a stream is overdue. */
@@ -224,6 +276,9 @@ public final class Connection {
             window.onTimeout();
             abort("the link to " + endpoint + " has become too slow for the size of a fetch");
         }
+        if (isResponsiveProxy()) {
+            abandonStuckCalls(nowMs);
+        }
         boolean wasLost = lost.getAndSet(false);
         if (receivedAtMs >= probedAtMs || !probeInFlight) {
             probedAtMs = Ticker.NEVER;
@@ -239,7 +294,20 @@ public final class Connection {
                     + calls.stream().mapToLong(MonitoredCall::probeDelayMs).sum();
             probe(PROBE_TIMEOUT_MS);
         }
+        if (mayBeProxy && isProbing() && nowMs - lastProbeAtMs >= OVERDUE_MS) {
+            // The probe in flight may have reached a frozen broker.
+            startProbe(EXTRA_PROBE_TIMEOUT_MS, code -> {});
+        }
         return wasLost || isProbing();
+    }
+
+    private void abandonStuckCalls(long nowMs) {
+        long uploadMs = uploadTimeMs(calls.stream().mapToLong(MonitoredCall::awaitedUploadBytes).sum());
+        for (MonitoredCall<?, ?> call : calls) {
+            if (call.isStuck(nowMs - uploadMs)) {
+                call.abandon(calls.stream().noneMatch(call::isMeasuredBy));
+            }
+        }
     }
 
     private void replaceIfDead(long nowMs, long brokerReceivedAtMs) {
@@ -259,25 +327,35 @@ public final class Connection {
             return;
         }
         probeInFlight = true;
+        startProbe(timeoutMs, code -> {
+            if (code == Status.Code.DEADLINE_EXCEEDED) {
+                reconnect();
+            }
+            probeInFlight = false;
+        });
+    }
+
+    private void startProbe(long timeoutMs, Consumer<Status.Code> onEnd) {
+        lastProbeAtMs = ticker.nowMs();
         try {
-            ClientCall<Empty, Empty> call = newStream(PROBE, deadline(timeoutMs));
-            ClientCall.Listener<Empty> listener = new ClientCall.Listener<>() {
-                @Override
-                public void onClose(Status status, Metadata trailers) {
-                    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                        reconnect();
-                    }
-                    probeInFlight = false;
-                }
-            };
-            call.start(listener, new Metadata());
-            call.request(1);
-            call.sendMessage(Empty.getDefaultInstance());
-            call.halfClose();
+            sendProbe(newStream(PROBE, deadline(timeoutMs)), onEnd);
         } catch (RuntimeException e) {
             // The client is closed, or its address or credentials are unusable. Its own calls report that.
-            probeInFlight = false;
+            onEnd.accept(Status.Code.CANCELLED);
         }
+    }
+
+    private static void sendProbe(ClientCall<Empty, Empty> call, Consumer<Status.Code> onEnd) {
+        ClientCall.Listener<Empty> listener = new ClientCall.Listener<>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                onEnd.accept(status.getCode());
+            }
+        };
+        call.start(listener, new Metadata());
+        call.request(1);
+        call.sendMessage(Empty.getDefaultInstance());
+        call.halfClose();
     }
 
     /** Closes the channel, and fails the calls as a lost connection does. */

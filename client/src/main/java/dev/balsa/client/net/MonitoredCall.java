@@ -10,7 +10,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the bytes and the end of a call to its {@link Connection}. Times are those of the {@link Ticker}. */
@@ -22,6 +24,13 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
 
     private static final long MAX_FETCH_MS = 12_000;
 
+    /** Decides whether the broker or {@link #abandon} completes the call. */
+    private enum State {
+        WAITING,
+        RESPONDING,
+        ABANDONED
+    }
+
     private final Connection connection;
     private final ManagedChannel channel;
     private final CallProfile profile;
@@ -29,12 +38,17 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
     private final Ticker ticker;
     private final ClientCall<Q, R> delegate;
     private final AtomicLong receivedBytes = new AtomicLong();
+    private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+    private final @Nullable AttemptTimeout attemptTimeout;
+    /** The records of an abandoned receive stay locked, so it gets twice the time. */
+    private final int attemptFactor;
 
     private volatile long sentAtMs = Ticker.NEVER;
     private volatile long firstByteAtMs = Ticker.NEVER;
     private volatile long lastByteAtMs = Ticker.NEVER;
     private volatile TransferWindow.@Nullable Start transfer;
     private volatile @Nullable Status abortedWith;
+    private volatile @Nullable Listener<R> caller;
 
     /** @param timeoutMs applies to a download; other calls have their deadline in the options */
     MonitoredCall(
@@ -49,6 +63,8 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         this.profile = profile;
         this.timeoutMs = timeoutMs;
         this.ticker = ticker;
+        this.attemptTimeout = connection.attemptTimeout(method);
+        this.attemptFactor = "Receive".equals(method.getBareMethodName()) ? 2 : 1;
         this.delegate = channel.newCall(method, options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
             @Override
             public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
@@ -67,6 +83,7 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         if (profile.uploadBytes() > 0) {
             transfer = connection.startTransfer();
         }
+        caller = listener;
         connection.add(this);
         try {
             super.start(new Events(listener), headers);
@@ -89,7 +106,40 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
     }
 
     boolean isOverdue(long nowMs) {
-        return nowMs - Connection.OVERDUE_MS >= Math.min(sentAtMs + profile.waitMs(), lastByteAtMs);
+        return !isAbandoned() && nowMs - Connection.OVERDUE_MS >= Math.min(sentAtMs + profile.waitMs(), lastByteAtMs);
+    }
+
+    private boolean isAbandoned() {
+        return state.get() == State.ABANDONED;
+    }
+
+    long awaitedUploadBytes() {
+        return isAbandoned() ? 0 : profile.uploadBytes();
+    }
+
+    /** Returns whether the call is safe to repeat, and has had no response within its attempt timeout. */
+    boolean isStuck(long nowMs) {
+        return attemptTimeout != null
+                && state.get() == State.WAITING
+                && nowMs - sentAtMs - profile.waitMs() >= attemptFactor * attemptTimeout.timeoutMs(sentAtMs);
+    }
+
+    /** Returns whether the other call is an abandoned one of the same method. */
+    boolean isMeasuredBy(MonitoredCall<?, ?> other) {
+        return other.isAbandoned() && Objects.equals(other.attemptTimeout, attemptTimeout);
+    }
+
+    /** @param measures keeps the call open, so that a late response can raise the attempt timeout */
+    void abandon(boolean measures) {
+        Listener<R> listener = caller;
+        if (listener == null || !state.compareAndSet(State.WAITING, State.ABANDONED)) {
+            return;
+        }
+        String message = "no response from the broker behind " + connection.endpoint();
+        if (!measures) {
+            cancel(message, null);
+        }
+        listener.onClose(Status.UNAVAILABLE.withDescription(message), new Metadata());
     }
 
     boolean isReceiving(long nowMs) {
@@ -121,7 +171,9 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         if (profile.isDownload() && silentMs > timeoutMs && abortedWith == null) {
             String message = "no response from " + connection.endpoint() + " for " + silentMs + " ms";
             abortedWith = Status.DEADLINE_EXCEEDED.withDescription(message);
-            connection.window().onTimeout();
+            if (!isAbandoned()) {
+                connection.window().onTimeout();
+            }
             cancel(message, null);
         }
     }
@@ -161,8 +213,23 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
             super(listener);
         }
 
+        /** Returns false if the call has been abandoned. */
+        private boolean claim() {
+            return state.compareAndExchange(State.WAITING, State.RESPONDING) != State.ABANDONED;
+        }
+
+        @Override
+        public void onHeaders(Metadata headers) {
+            if (claim()) {
+                super.onHeaders(headers);
+            }
+        }
+
         @Override
         public void onMessage(R message) {
+            if (!claim()) {
+                return;
+            }
             // The response to a probe does not show that a transfer can get through.
             if (!(message instanceof Empty)) {
                 connection.onSuccess();
@@ -173,6 +240,12 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         @Override
         public void onClose(Status status, Metadata trailers) {
             connection.remove(MonitoredCall.this);
+            if (attemptTimeout != null && (status.isOk() || trailers.containsKey(BrokerFailure.REASON_TRAILER))) {
+                attemptTimeout.onResponse(ticker.nowMs() - sentAtMs - profile.waitMs(), ticker.nowMs());
+            }
+            if (!claim()) {
+                return;
+            }
             TransferWindow.Start start = transfer;
             Status aborted = abortedWith;
             if (status.isOk()) {

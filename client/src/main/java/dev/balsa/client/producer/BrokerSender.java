@@ -2,6 +2,7 @@ package dev.balsa.client.producer;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.AttemptTimeout;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientNetwork;
@@ -50,6 +51,7 @@ final class BrokerSender implements ProduceStream.Listener {
     private static final long MIN_STALL_MS = 100;
 
     private static final long MAX_STALL_MS = 1_000;
+    private static final int MAX_DOUBLINGS = 5;
     /** Weight of the latest sample in the moving average of response latency. */
     private static final double EWMA_WEIGHT = 0.125;
 
@@ -62,6 +64,7 @@ final class BrokerSender implements ProduceStream.Listener {
     private final Set<PartitionSender> owners = new LinkedHashSet<>();
     private final Set<PartitionSender> awaitingBudget = new LinkedHashSet<>();
     private final RetryBudget retryBudget;
+    private final AttemptTimeout attemptTimeout = new AttemptTimeout();
 
     private @Nullable ProduceStream stream;
     private boolean firstMessage;
@@ -295,6 +298,7 @@ final class BrokerSender implements ProduceStream.Listener {
         if (request.isDone()) {
             long elapsedMs = nowMs - request.sentAtMs();
             averageLatencyMs += EWMA_WEIGHT * (Math.min(elapsedMs, MAX_STALL_MS) - averageLatencyMs);
+            attemptTimeout.onResponse(elapsedMs, nowMs);
             context.metrics().recordResponse(elapsedMs);
             request.onCompleted(nowMs);
             if (request == oldestRequest()) {
@@ -406,12 +410,25 @@ final class BrokerSender implements ProduceStream.Listener {
             abortStream("no response from " + endpoint + ", which leads in a new term", nowMs);
             return;
         }
+        if (isStuck(connection, silentMs - connection.uploadTimeMs(oldestBytes))) {
+            String cause = "no response from the broker behind " + connection.endpoint();
+            stream.cancel(cause);
+            reset(BrokerFailure.ofClient(Status.Code.UNAVAILABLE, cause), nowMs);
+            return;
+        }
         long sinceMs = oldest == null ? lastActivityMs : Math.max(oldest.sentAtMs(), oldestSinceMs);
         long timeoutMs = context.settings().requestTimeoutMs();
         if (nowMs - sinceMs >= timeoutMs + connection.uploadTimeMs(oldestBytes)) {
             connection.onTimeout();
             abortStream("no response from " + endpoint + " within " + timeoutMs + " ms", nowMs);
         }
+    }
+
+    /** A cancelled stream cannot show that its broker was only slow, so every second failure doubles the time. */
+    private boolean isStuck(Connection connection, long silentMs) {
+        return context.settings().idempotent()
+                && silentMs >= attemptTimeout.timeoutMs(lastActivityMs) << Math.min(failures / 2, MAX_DOUBLINGS)
+                && connection.isResponsiveProxy();
     }
 
     private @Nullable SentRequest oldestRequest() {
