@@ -242,13 +242,13 @@ class Link:
         if connection.timed_out:
             return True
         size = sum(call.size for call in connection.calls)
+        factor = max((self._factors.get(type(call.request), 1) for call in connection.calls), default=1)
         if connection.traffic is Traffic.DOWNLOAD:
             # The probe may wait behind one record of any size. Only a large fetch is worth repeating smaller.
             size = sum(call.request.max_bytes for call in connection.calls if isinstance(call.request, FetchRequest))
-            # A load balancer acknowledges the packets for a frozen broker, so there any fetch is.
-            if size <= (0 if self._may_be_proxy else INITIAL_WINDOW):
+            # A load balancer acknowledges the packets for a frozen broker, so there any fetch is, once.
+            if size <= (0 if self._may_be_proxy and factor == 1 else INITIAL_WINDOW):
                 return False
-        factor = max((self._factors.get(type(call.request), 1) for call in connection.calls), default=1)
         return now >= connection.probed + factor * _MAX_SILENCE + self.window.allowance(size)
 
     def _close_dead(self, connection: _Connection) -> None:

@@ -25,6 +25,7 @@ class Exchange:
     left: float
     deadline: float
     on_end: object
+    ready: float = 0
 
 
 class Connection:
@@ -40,13 +41,18 @@ class Connection:
     def call(self, path, message, timeout, _headers, on_end):
         method = path.rpartition("/")[2]
         self.methods.add(method)
-        response = self.world.serve(self.endpoint, method, message)
+        self.world.sent.append(method)
+        response = None if self.world.is_held(method) else self.world.serve(self.endpoint, method, message)
         exchange = Exchange(response, len(message) + len(response or b""), self.world.now + timeout, on_end)
+        exchange.ready = self.world.now + self.world.delays.get(method, 0)
+        if method in self.world.throttled:
+            exchange.response, exchange.left = AttemptError("THROTTLED", "evicted"), 0
         self.exchanges.append(exchange)
         return lambda: self.end(exchange, AttemptError("CANCELLED", "cancelled", False))
 
-    def probe(self, on_end):
-        self.exchanges.append(Exchange(b"", 0, math.inf, on_end))
+    def probe(self, on_end, timeout=math.inf):
+        response = None if self.world.is_held("Check") else b""
+        self.exchanges.append(Exchange(response, 0, self.world.now + timeout, on_end))
 
     def close(self):
         self.world.connections.remove(self)
@@ -64,7 +70,7 @@ class Connection:
                 self.end(exchange, AttemptError("UNAVAILABLE", "connection timed out", False))
             elif now >= exchange.deadline:
                 self.end(exchange, AttemptError("DEADLINE_EXCEEDED", "deadline exceeded", False))
-            elif not cut and budget > 0 and exchange.response is not None:
+            elif not cut and budget > 0 and exchange.response is not None and now >= exchange.ready:
                 exchange.left, budget = exchange.left - budget, budget - exchange.left
                 if exchange.left <= 0:
                     self.end(exchange, exchange.response)
@@ -81,6 +87,10 @@ class Simulation(unittest.TestCase):
         self.isolated = {}
         # The partitions whose writes never commit.
         self.stalled = set()
+        # Whether a proxy gives the next call of a method to a frozen broker.
+        self.is_held = lambda method: False
+        # The methods of all calls, the seconds that brokers take for a method, and the methods that they reject.
+        self.sent, self.delays, self.throttled = [], {}, set()
         # The bytes of records that the application has seen acknowledged or has read.
         self.done, self.served_by = 0, ""
         patch("time.monotonic", lambda: self.now).start()

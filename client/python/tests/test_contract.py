@@ -1,19 +1,34 @@
 """The rules of docs/reference/client-contract.md."""
 
 import logging
+from collections import Counter
 from unittest.mock import patch
 
-from balsa._errors import AttemptError
+from balsa._call import Call
+from balsa._errors import AttemptError, BalsaError
 from balsa._held_records import HeldRecords
 from balsa._queue_calls import QueueCalls
+from balsa.v1.group_pb2 import GroupHeartbeatRequest, GroupHeartbeatResponse
 from balsa.v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
 from balsa.v1.produce_pb2 import ProduceRequest, ProduceResponse
 from balsa.v1.queue_pb2 import ReceiveRequest, ReceiveResponse
+from balsa.v1.topic_pb2 import DeleteTopicRequest, DeleteTopicResponse
 from simulation import BROKERS, A, B, C, Simulation
 
 logging.getLogger("balsa").addHandler(logging.NullHandler())
 
 TWELVE = [(broker, 1) for broker in BROKERS] * 4
+
+
+def first_calls(**counts):
+    """Returns an is_held for so many calls of each method."""
+    left = Counter(counts)
+
+    def is_held(method):
+        left[method] -= 1
+        return left[method] >= 0
+
+    return is_held
 
 
 class EveryRole:
@@ -78,6 +93,27 @@ class EveryRole:
             connection.forgotten = bool(connection.methods & {"Produce", "Fetch"})
         self.assertTrue(self.run_for(8))
 
+    def test_gets_past_a_frozen_broker_behind_a_proxy(self):
+        self.rate, self.record_size = 10_000_000, 1 << 20
+        self.begin(single_address=True)
+        self.is_held = first_calls(Produce=1, Fetch=1, Check=1)
+        self.run_for(1)
+        self.assertTrue(self.run_for(3))
+
+    def test_waits_for_a_slow_broker_behind_a_proxy(self):
+        self.begin(single_address=True)
+        self.delays = {"Produce": 7, "Fetch": 7}
+        self.run_for(20)
+        self.sent.clear()
+        self.assertTrue(self.run_for(70))
+        self.assertLessEqual(self.sent.count("Produce") + self.sent.count("Fetch"), 10)
+
+    def test_largest_record_crosses_a_very_slow_link_to_a_proxy(self):
+        self.rate, self.record_size = 20_000, 1 << 20
+        self.begin(single_address=True)
+        self.assertTrue(self.run_for(160))
+        self.assertGreater(self.run_for(160), 0.9 * self.rate)
+
     def test_logs_a_lasting_outage_and_its_end(self):
         self.begin()
         self.silent.update(BROKERS)
@@ -114,6 +150,89 @@ class ConsumerTest(EveryRole, Simulation):
         self.begin()
         self.rate = 250_000
         self.assertTrue(self.run_for(7))
+
+
+class ProxyTest(Simulation):
+    def setUp(self):
+        super().setUp()
+        self.connect(single_address=True)
+
+    def seconds_until_done(self, call):
+        while not call.done():
+            self.run_for(0.05)
+        return self.now - call.started
+
+    def test_abandons_stuck_calls_without_a_growing_timeout(self):
+        self.is_held = lambda method: method not in ("Check", "GetMetadata")
+        for request, response, expected in 3 * [
+            (CommitOffsetsRequest(group="g"), CommitOffsetsResponse, 1.5),
+            (GroupHeartbeatRequest(group="g", max_wait_ms=3_000), GroupHeartbeatResponse, 4.5),
+            (ReceiveRequest(wait_ms=1_000), ReceiveResponse, 4),
+        ]:
+            call = self.cluster.start(request, response)
+            self.assertAlmostEqual(expected, self.seconds_until_done(call), delta=0.11)
+            with self.assertRaises(AttemptError) as raised:
+                self.cluster.finish(call)
+            self.assertEqual((True, False), (raised.exception.retriable, raised.exception.definitely_not_written))
+
+    def test_stuck_call_leads_to_a_new_connection(self):
+        self.is_held = first_calls(CommitOffsets=1)
+        call = self.cluster.start(CommitOffsetsRequest(group="g"), CommitOffsetsResponse)
+        self.seconds_until_done(call)
+        self.assertRaises(AttemptError, self.cluster.finish, call)
+        self.cluster.start(CommitOffsetsRequest(group="g"), CommitOffsetsResponse)
+        self.assertEqual(2, self.opened)
+
+    def test_change_waits_for_a_round_of_probes_and_is_not_repeated(self):
+        result = Call.result
+
+        def wait(call):
+            self.seconds_until_done(call)
+            return result(call)
+
+        self.is_held = first_calls(Check=1, DeleteTopic=1)
+        started = self.now
+        with patch.object(Call, "result", wait), self.assertRaises(BalsaError) as raised:
+            self.cluster.request(DeleteTopicRequest(), DeleteTopicResponse, 60, idempotent=False)
+        self.assertEqual(["Check"] * 16 + ["DeleteTopic"], [each for each in self.sent if each != "GetMetadata"])
+        self.assertFalse(raised.exception.definitely_not_written)
+        self.assertGreater(self.now - started, 59)
+
+    def test_small_fetch_leaves_a_frozen_broker_behind_a_load_balancer(self):
+        self.rate = 50_000
+        self.consume()
+        self.run_for(10)
+        for connection in self.connections:
+            connection.forgotten, connection.tcp_timeout = "Fetch" in connection.methods, 1_000
+        self.assertTrue(self.run_for(9))
+
+
+class ThrottledTest(Simulation):
+    def test_fetch_is_repeated_with_a_growing_backoff(self):
+        self.connect()
+        self.consume()
+        self.throttled = {"Fetch"}
+        self.run_for(10)
+        self.assertIn(self.sent.count("Fetch"), range(10, 15))
+        self.throttled.clear()
+        self.assertTrue(self.run_for(2))
+
+    def test_backoff_of_heartbeats_and_receives_grows_until_a_success(self):
+        self.connect()
+        for method, request, response in 2 * [
+            ("GroupHeartbeat", GroupHeartbeatRequest(), GroupHeartbeatResponse),
+            ("Receive", ReceiveRequest(), ReceiveResponse),
+        ]:
+            for backoff in 0.1, 0.2, 0.4, 0.8, 1, 1, None:
+                self.throttled = {method} if backoff else set()
+                call = self.cluster.start(request, response)
+                self.run_for(0.1)
+                if backoff:
+                    with self.assertRaises(AttemptError) as raised:
+                        self.cluster.finish(call)
+                    self.assertEqual((True, backoff), (raised.exception.retriable, raised.exception.backoff))
+                else:
+                    self.cluster.finish(call)
 
 
 class RoutingTest(Simulation):

@@ -87,6 +87,95 @@ for (const role of ['producer', 'transaction', 'consumer', 'queue'] as const) {
   });
 }
 
+for (const [role, method, attemptMs] of [
+  ['producer', 'Produce', 1_500],
+  ['transaction', 'EndTransaction', 1_500],
+  ['consumer', 'Fetch', 2_000],
+  ['queue', 'Receive', 3_100],
+] as const) {
+  test(`${role}: calls get past a frozen broker behind a proxy, without a growing timeout`, async (t) => {
+    const network = new Network(t);
+    const operation = await warmUp(network, role, SINGLE_ADDRESS);
+    network.held = { [method]: 4, Check: 1 };
+    await network.within(4 * (attemptMs + 500), operation());
+    assert.equal(network.held[method], 0);
+  });
+
+  test(`${role}: a slow broker behind a proxy gets more time`, async (t) => {
+    const network = new Network(t);
+    const operation = await warmUp(network, role, SINGLE_ADDRESS);
+    network.delaysMs = { [method]: 7_000 };
+    await network.within(25_000, operation());
+    const before = network.sent(method).length;
+    await network.within(15_000, operation());
+    assert.ok(network.sent(method).length - before <= 2);
+  });
+
+  test(`${role}: a broker that holds calls behind a load balancer is left`, async (t) => {
+    const network = new Network(t);
+    const operation = await warmUp(network, role, SINGLE_ADDRESS);
+    network.isolated.set('a:1', 'hangs');
+    network.balancedTo = 'b:1';
+    await network.within(8_000, operation());
+  });
+}
+
+test('a connection that a load balancer has given to a frozen broker is replaced', async (t) => {
+  const network = new Network(t);
+  network.silent.add('a:1');
+  const sent = (await ROLES.producer({ ...network.options, ...SINGLE_ADDRESS }))();
+  await network.run(500);
+  network.balancedTo = 'b:1';
+  await network.within(2_500, sent);
+});
+
+test('a probe that reaches a frozen broker behind a proxy fails no call', async (t) => {
+  const network = new Network(t);
+  const send = await warmUp(network, 'producer', { ...SINGLE_ADDRESS, acks: 'leader' });
+  [network.held, network.delaysMs] = [{ Check: 1 }, { Produce: 6_000 }];
+  await network.within(6_500, send());
+  assert.equal(network.sent('Produce').length, BROKERS.length + 1);
+});
+
+test('behind a proxy, a change waits for a round of probes, and is not repeated', async (t) => {
+  const network = new Network(t);
+  const change = await warmUp(network, 'admin', SINGLE_ADDRESS);
+  network.held = { Check: 1, DeleteTopic: 1 };
+  const failed = assert.rejects(change(), { reason: 'TIMEOUT', definitelyNotWritten: false });
+  for (const held of [1, 0]) {
+    await network.run(1_500);
+    assert.equal(network.held.DeleteTopic, held);
+  }
+  await network.within(60_000, failed);
+  assert.equal(network.sent('DeleteTopic').length, BROKERS.length + 1);
+});
+
+for (const [role, method] of [
+  ['consumer', 'Fetch'],
+  ['queue', 'Receive'],
+] as const) {
+  test(`${role}: a throttled call is repeated with a growing backoff`, async (t) => {
+    const network = new Network(t);
+    const operation = await warmUp(network, role);
+    network.throttled.add(method);
+    const pending = operation();
+    await network.run(10_000);
+    assert.ok(network.sent(method).length < 30);
+    network.throttled.clear();
+    await network.within(2_000, pending);
+  });
+}
+
+test('a throttled heartbeat is repeated with a growing backoff', async (t) => {
+  const network = new Network(t);
+  network.throttled.add('GroupHeartbeat');
+  const consumer = new Consumer({ ...network.options, groupId: 'g' });
+  await network.within(1_000, Promise.resolve(consumer.subscribe(['t'])));
+  assert.deepEqual(await network.within(11_000, consumer.poll(10_000)), []);
+  const heartbeats = network.sent('GroupHeartbeat').length;
+  assert.ok(heartbeats >= 10 && heartbeats <= 20, `${heartbeats}`);
+});
+
 test('an overdue receive leaves a broker that the others call dead', async (t) => {
   const network = new Network(t);
   const receive = await warmUp(network, 'queue');

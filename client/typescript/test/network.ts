@@ -59,6 +59,12 @@ export class Network {
   readonly silent = new Set<string>();
   /** Brokers without peers still name the first leader. Their other calls hang, fail or find no records. */
   readonly isolated = new Map<string, 'hangs' | 'fails' | 'empty'>();
+  /** By method, how many of the next calls a proxy gives to a frozen broker. */
+  held: Record<string, number> = {};
+  /** By method, the time that brokers take. */
+  delaysMs: Record<string, number> = {};
+  /** The methods whose calls end with `THROTTLED`. */
+  readonly throttled = new Set<string>();
   readonly sockets = new Map<Channel, Socket>();
   readonly warnings: string[] = [];
   readonly options = {
@@ -90,8 +96,9 @@ export class Network {
         return bytesRead;
       },
       send(request, onHeaders, onEnd) {
-        network.#send(network.#socket(this), request, onHeaders, onEnd);
-        return () => {};
+        let isCancelled = false;
+        network.#send(network.#socket(this), request, onHeaders, (outcome) => isCancelled || onEnd(outcome));
+        return () => void (isCancelled = true);
       },
       close() {
         network.#socket(this).closed = true;
@@ -182,10 +189,13 @@ export class Network {
         socket.down.push({ bytes: FRAME_BYTES + bytes.length, onStart, onEnd: () => onEnd(bytes) });
       }
     };
-    socket.up.push({ bytes: FRAME_BYTES + body.length, onEnd: respond });
+    if (this.held[name]) return void this.held[name]--;
+    const delayMs = this.delaysMs[name];
+    socket.up.push({ bytes: FRAME_BYTES + body.length, onEnd: delayMs ? () => setTimeout(respond, delayMs) : respond });
   }
 
   #serve(broker: string, method: string, request: any): Record<string, unknown> | BalsaError | undefined {
+    if (this.throttled.has(method)) return new BalsaError('THROTTLED', 'evicted', { definitelyNotWritten: false });
     const isolation = this.isolated.get(broker);
     const leader = isolation ? { endpoint: 'a:1', leaderEpoch: 1 } : this.leader;
     if (method === 'GetMetadata') {

@@ -42,7 +42,7 @@ public final class Connection {
     private static final long PROBE_ROUND_MS = 2_000;
 
     /** The content of the response does not matter, so the client needs no dependency on the health service. */
-    private static final MethodDescriptor<Empty, Empty> PROBE = MethodDescriptor.newBuilder(
+    static final MethodDescriptor<Empty, Empty> PROBE = MethodDescriptor.newBuilder(
                     ProtoUtils.marshaller(Empty.getDefaultInstance()),
                     ProtoUtils.marshaller(Empty.getDefaultInstance()))
             .setType(MethodDescriptor.MethodType.UNARY)

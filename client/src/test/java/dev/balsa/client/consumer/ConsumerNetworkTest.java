@@ -1,6 +1,7 @@
 package dev.balsa.client.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.ScriptedNetwork;
@@ -22,10 +23,34 @@ class ConsumerNetworkTest {
 
     @Test
     void fetchSizeFollowsTheLink() {
+        try (var consumer = consumer()) {
+            assertEquals(128 << 10, transfer(consumer, 10));
+            assertEquals(512 << 10, transfer(consumer, 8_000));
+            assertEquals(64 << 10, transfer(consumer, 1_000));
+        }
+    }
+
+    @Test
+    void throttledFetchIsRepeatedAfterABackoff() {
+        try (var consumer = consumer()) {
+            int fetches = 0;
+            for (int elapsedMs = 0; elapsedMs < 10_000; elapsedMs += 10) {
+                consumer.poll(Duration.ZERO);
+                for (var fetch : wire.calls(FetchRequest.class)) {
+                    fetch.evict();
+                    fetches++;
+                }
+                wire.pause(10);
+            }
+            assertTrue(fetches >= 10 && fetches <= 20, fetches + " fetches");
+        }
+    }
+
+    private BalsaConsumer<String, String> consumer() {
         var options = ConsumerConfig.TABLE.read(
                 Map.of("bootstrap.servers", "proxy:1", "single.address", true, "request.timeout.ms", 3_600_000));
         var strings = new StringDeserializer();
-        try (var consumer = new BalsaConsumer<>(options, strings, strings, wire, wire, new Random(1))) {
+        var consumer = new BalsaConsumer<>(options, strings, strings, wire, wire, new Random(1));
             consumer.assign(List.of(PARTITION));
             consumer.seek(PARTITION, 0);
             consumer.poll(Duration.ZERO);
@@ -34,10 +59,7 @@ class ConsumerNetworkTest {
             topic.addPartitionsBuilder().getLeaderBuilder().setEndpoint("a:1");
             wire.calls(GetMetadataRequest.class).get(0).respond(metadata.build());
 
-            assertEquals(128 << 10, transfer(consumer, 10));
-            assertEquals(512 << 10, transfer(consumer, 8_000));
-            assertEquals(64 << 10, transfer(consumer, 1_000));
-        }
+return consumer;
     }
 
     /** Returns the size limit of the next fetch, whose response takes this long to arrive. */

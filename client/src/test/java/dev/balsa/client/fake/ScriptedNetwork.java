@@ -30,6 +30,7 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
     private int opened;
     private int closed;
     private int forgottenBelow;
+    private boolean holdsNextProbe;
     private long nowMs;
 
     public ClientNetwork connect(boolean singleAddress, String... bootstrap) {
@@ -47,6 +48,11 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
         forgottenBelow = opened;
     }
 
+    /** Never responds to the next probe, as if a proxy had given it to a frozen broker. */
+    public void holdNextProbe() {
+        holdsNextProbe = true;
+    }
+
     /** Runs the client's timer, and responds to its probes. */
     public void run(long durationMs) {
         for (long untilMs = nowMs + durationMs; nowMs < untilMs; ) {
@@ -56,6 +62,7 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
             due.forEach(Runnable::run);
             for (Call<?, ?> call : List.copyOf(calls)) {
                 if (call.request instanceof Empty
+                        && !call.isHeld
                         && !silent.contains(call.endpoint())
                         && call.channel.number >= forgottenBelow) {
                     call.respond(Empty.getDefaultInstance());
@@ -109,6 +116,7 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
         private Listener<R> listener = new Listener<>() {};
         private Object request = "";
         private boolean hasHeaders;
+        private boolean isHeld;
 
         private Call(ScriptedChannel channel, CallOptions options) {
             this.channel = channel;
@@ -151,9 +159,20 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
             end(Status.OK);
         }
 
+        /** Ends the call as a broker does that needs its resources for another principal. */
+        public void evict() {
+            Metadata trailers = new Metadata();
+            trailers.put(Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER), "THROTTLED");
+            end(Status.RESOURCE_EXHAUSTED, trailers);
+        }
+
         public void end(Status status) {
+            end(status, new Metadata());
+        }
+
+        private void end(Status status, Metadata trailers) {
             if (calls.remove(this)) {
-                listener.onClose(status, new Metadata());
+                listener.onClose(status, trailers);
             }
         }
 
@@ -166,6 +185,10 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
         @Override
         public void sendMessage(Q message) {
             request = message;
+            if (holdsNextProbe && message instanceof Empty) {
+                holdsNextProbe = false;
+                isHeld = true;
+            }
         }
 
         @Override

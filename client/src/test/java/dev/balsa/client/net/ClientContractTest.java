@@ -6,6 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.ReceiveRequest;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.DeleteTopicRequest;
+import com.google.protobuf.Empty;
+import io.grpc.Server;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientCall;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
 import com.google.protobuf.ByteString;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.ScriptedNetwork;
@@ -198,8 +214,7 @@ class ClientContractTest {
 
     @Test
     void singleAddressForwardsAndReconnectsAfterAFailure() {
-        network = wire.connect(true, "proxy");
-        channels = network.newChannels();
+        connectToProxy();
         network.onDiscovered(List.of("a", "b", "c"));
         assertEquals(List.of("proxy"), network.brokers());
         assertEquals(FetchRequest.getDefaultInstance(), fetch(FETCH).sent());
@@ -207,6 +222,84 @@ class ClientContractTest {
         for (int i = 0; i < 3; i++) {
             wire.last().end(Status.DEADLINE_EXCEEDED);
             assertEquals(1, fetch(FETCH).channelNumber());
+        }
+    }
+
+    @Test
+    void abandonsStuckCallsWithoutAGrowingTimeout() {
+        connectToProxy();
+        for (int i = 0; i < 4; i++) {
+            fetch(FETCH.toBuilder().setMaxWaitMs(500).build());
+            failsAfter(2_000);
+            assertEquals(1, wire.calls(FetchRequest.class).size());
+        }
+        start(QueueServiceGrpc.getReceiveMethod(), ReceiveRequest.getDefaultInstance());
+        failsAfter(3_000);
+    }
+
+    @Test
+    void lateResponseRaisesTheAttemptTimeoutForAWhile() {
+        connectToProxy();
+        var slow = fetch(FETCH);
+        failsAfter(1_500);
+        wire.run(2_500);
+        slow.respond(FetchResponse.getDefaultInstance());
+        fetch(FETCH);
+        failsAfter(8_000);
+        wire.run(2_000);
+        fetch(FETCH);
+        failsAfter(4_000);
+    }
+
+    @Test
+    void callIsNotStuckWhileTheProxyIsSilentOrAResponseArrives() {
+        connectToProxy();
+        wire.silence("proxy");
+        var arriving = fetch(FETCH);
+        fetch(FETCH);
+        wire.run(5_000);
+        for (int tick = 0; tick < 50; tick++) {
+            arriving.deliver(1 << 10);
+            wire.run(100);
+        }
+        assertEquals(List.of(), failures);
+    }
+
+    @Test
+    void changeOutlastsAProbeThatAFrozenBrokerHolds() {
+        connectToProxy();
+        wire.holdNextProbe();
+        start(TopicServiceGrpc.getDeleteTopicMethod(), DeleteTopicRequest.getDefaultInstance());
+        wire.run(20_000);
+        assertEquals(List.of(), failures);
+    }
+
+    @Test
+    void changeWaitsForARoundOfProbes() throws IOException, InterruptedException {
+        AtomicInteger probes = new AtomicInteger();
+        var health = ServerCalls.<Empty, Empty>asyncUnaryCall((request, response) -> response.onError(
+                (probes.incrementAndGet() == 1 ? Status.DEADLINE_EXCEEDED : Status.UNIMPLEMENTED).asException()));
+        var service = ServerServiceDefinition.builder("grpc.health.v1.Health").addMethod(Connection.PROBE, health);
+        String name = InProcessServerBuilder.generateName();
+        Server server = InProcessServerBuilder.forName(name).directExecutor().addService(service.build()).build();
+        server.start();
+        ChannelFactory factory = endpoint -> InProcessChannelBuilder.forName(name).directExecutor().intercept(new NoDeadlines()).build();
+        try (var proxied = new ClientNetwork(factory, List.of("proxy"), true, wire, tick -> {})) {
+            Connection connection = proxied.newChannels().get("proxy");
+            connection.awaitHealthyProxy(TopicServiceGrpc.getGetTopicMethod(), 60_000);
+            assertEquals(0, probes.get());
+            connection.awaitHealthyProxy(TopicServiceGrpc.getDeleteTopicMethod(), 60_000);
+            assertEquals(16, probes.get());
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
+    /** Keeps a slow machine from missing a deadline. */
+    private static final class NoDeadlines implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(method, options.withDeadline(null));
         }
     }
 
@@ -265,6 +358,11 @@ class ClientContractTest {
                 events.stream()
                         .map(event -> MessageFormatter.basicArrayFormat(event.getMessage(), event.getArgumentArray()))
                         .toList());
+    }
+
+    private void connectToProxy() {
+        network = wire.connect(true, "proxy");
+        channels = network.newChannels();
     }
 
     private int windowAfter(int bytes, long transferMs) {

@@ -2,8 +2,11 @@ package dev.balsa.client.producer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.client.fake.ScriptedNetwork;
 import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.Inbox;
@@ -22,25 +25,11 @@ import org.slf4j.helpers.NOPLogger;
 /** Steps the sender on a scripted network, on which broker {@code a:1} leads. */
 class ProducerNetworkTest {
     private final ScriptedNetwork wire = new ScriptedNetwork();
-    private final ClientNetwork network = wire.connect(false, "a:1", "b:1");
     private final ProducerMetrics metrics = new ProducerMetrics();
     private final MemoryBudget budget = new MemoryBudget(32 << 20, () -> {});
     private final BatchAccumulator accumulator =
             new BatchAccumulator(new BatchSize(1, 1 << 20), wire, budget, metrics, () -> {});
-    private final Sender sender = new Sender(
-            ProducerSettings.of(
-                    ProducerConfig.TABLE.read(Map.of("bootstrap.servers", "a:1,b:1", "enable.idempotence", false)),
-                    NOPLogger.NOP_LOGGER),
-            wire,
-            new Random(1),
-            new Inbox(),
-            network.newChannels(),
-            network.newChannels(),
-            new MetadataCache(),
-            accumulator,
-            budget,
-            metrics,
-            "test");
+    private Sender sender = sender(wire.connect(false, "a:1", "b:1"), false);
 
     @Test
     void returnsToTheLeaderOnlyAfterTheForwardedWritesHaveEnded() {
@@ -81,6 +70,55 @@ class ProducerNetworkTest {
         assertTrue(delivery.isDone());
     }
 
+    @Test
+    void stuckStreamBehindAProxyIsReplaced() {
+        sender = sender(wire.connect(true, "b:1"), true);
+        DeliveryFuture delivery = append(1);
+        run(1_000);
+        var stuck = stream();
+        run(2_000);
+        assertNotEquals(stuck, stream());
+        acknowledge(((ProduceStreamRequest) stream().sent()).getCorrelationId());
+        assertTrue(delivery.isDone());
+    }
+
+    @Test
+    void slowBrokerBehindAProxyGetsMoreTime() {
+        sender = sender(wire.connect(true, "b:1"), true);
+        append(1);
+        run(28_000);
+        var slow = stream();
+        run(5_000);
+        assertEquals(slow, stream());
+    }
+
+    @Test
+    void writeWithoutIdempotenceIsNeverStuck() {
+        sender = sender(wire.connect(true, "b:1"), false);
+        append(1);
+        run(1_000);
+        var first = stream();
+        run(25_000);
+        assertEquals(first, stream());
+    }
+
+    private Sender sender(ClientNetwork network, boolean idempotent) {
+ return new Sender(
+            ProducerSettings.of(
+                    ProducerConfig.TABLE.read(Map.of("bootstrap.servers", String.join(",", network.brokers()), "enable.idempotence", idempotent)),
+                    NOPLogger.NOP_LOGGER),
+            wire,
+            new Random(1),
+            new Inbox(),
+            network.newChannels(),
+            network.newChannels(),
+            new MetadataCache(),
+            accumulator,
+            budget,
+            metrics,
+            "test");
+}
+
     private DeliveryFuture append(int bytes) {
         return accumulator.append("t", 0, new OutgoingRecord(0, null, new byte[bytes], List.of(), null));
     }
@@ -110,6 +148,8 @@ class ProducerNetworkTest {
             wire.calls(GetMetadataRequest.class).stream()
                     .filter(call -> call.endpoint().equals("b:1"))
                     .forEach(call -> call.respond(metadata.build()));
+            wire.calls(InitProducerRequest.class)
+                    .forEach(call -> call.respond(InitProducerResponse.newBuilder().setProducerId(1).build()));
             wire.run(100);
         }
     }

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicInteger;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.proto.v1.AcknowledgeRequest;
@@ -42,6 +45,7 @@ class QueueWorkerTest {
     private final String prefix = InProcessServerBuilder.generateName();
     private final List<AcknowledgeType> acknowledged = new CopyOnWriteArrayList<>();
     private final CountDownLatch started = new CountDownLatch(1);
+    private final AtomicInteger receivesToThrottle = new AtomicInteger();
     private final List<Server> servers;
     private final QueueConsumer queue = new QueueConsumer(
             Map.of("bootstrap.servers", "frozen:1,healthy:1", "group.id", "workers", "request.timeout.ms", 200),
@@ -80,6 +84,12 @@ class QueueWorkerTest {
             patient.acknowledge(Acknowledgement.accept("r"));
         }
         assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT), acknowledged);
+    }
+
+    @Test
+    void throttledReceiveIsRepeated() {
+        receivesToThrottle.set(2);
+        assertEquals(1, queue.receive(1, Duration.ZERO).size());
     }
 
     @Test
@@ -151,6 +161,12 @@ class QueueWorkerTest {
         var service = new QueueServiceGrpc.QueueServiceImplBase() {
             @Override
             public void receive(ReceiveRequest request, StreamObserver<ReceiveResponse> observer) {
+                if (receivesToThrottle.getAndDecrement() > 0) {
+                    Metadata trailers = new Metadata();
+                    trailers.put(Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER), "THROTTLED");
+                    observer.onError(Status.RESOURCE_EXHAUSTED.asException(trailers));
+                    return;
+                }
                 ReceiveResponse.Builder response = ReceiveResponse.newBuilder().setLockMs(600_000);
                 response.addDeliveriesBuilder().setReceipt("r").setDeliveryCount(1);
                 observer.onNext(response.build());
