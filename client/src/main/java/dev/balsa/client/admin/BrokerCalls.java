@@ -311,8 +311,7 @@ final class BrokerCalls implements AutoCloseable {
             throw new InterruptedClientException("interrupted while probing " + endpoint, e);
         }
         long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-        ClientCall<Q, R> call =
-                connection.newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
+        ClientCall<Q, R> call = connection.newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
         try {
             return ClientCalls.blockingUnaryCall(call, request);
         } catch (StatusRuntimeException e) {

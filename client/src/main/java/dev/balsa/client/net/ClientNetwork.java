@@ -93,7 +93,9 @@ public final class ClientNetwork implements AutoCloseable {
 
     private synchronized BrokerMonitor monitor(String endpoint) {
         return monitors.computeIfAbsent(
-                endpoint, key -> new BrokerMonitor(new Connection(key, singleAddress, factory, clock, ticker, sinceMs -> {}), ticker));
+                endpoint,
+                key -> new BrokerMonitor(
+                        new Connection(key, singleAddress, factory, clock, ticker, sinceMs -> {}), ticker));
     }
 
     public boolean isSingleAddress() {

@@ -77,7 +77,13 @@ public final class Connection {
     private long lastProbeAtMs;
 
     /** @param onDead receives the time since which the connection was silent */
-    Connection(String endpoint, boolean mayBeProxy, ChannelFactory factory, ClientClock clock, Ticker ticker, LongConsumer onDead) {
+    Connection(
+            String endpoint,
+            boolean mayBeProxy,
+            ChannelFactory factory,
+            ClientClock clock,
+            Ticker ticker,
+            LongConsumer onDead) {
         this.onDead = onDead;
         this.endpoint = endpoint;
         this.mayBeProxy = mayBeProxy;
@@ -302,7 +308,8 @@ public final class Connection {
     }
 
     private void abandonStuckCalls(long nowMs) {
-        long uploadMs = uploadTimeMs(calls.stream().mapToLong(MonitoredCall::awaitedUploadBytes).sum());
+        long uploadMs = uploadTimeMs(
+                calls.stream().mapToLong(MonitoredCall::awaitedUploadBytes).sum());
         for (MonitoredCall<?, ?> call : calls) {
             if (call.isStuck(nowMs - uploadMs)) {
                 call.abandon(calls.stream().noneMatch(call::isMeasuredBy));

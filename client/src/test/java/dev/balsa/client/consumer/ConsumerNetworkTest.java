@@ -51,15 +51,15 @@ class ConsumerNetworkTest {
                 Map.of("bootstrap.servers", "proxy:1", "single.address", true, "request.timeout.ms", 3_600_000));
         var strings = new StringDeserializer();
         var consumer = new BalsaConsumer<>(options, strings, strings, wire, wire, new Random(1));
-            consumer.assign(List.of(PARTITION));
-            consumer.seek(PARTITION, 0);
-            consumer.poll(Duration.ZERO);
-            var metadata = GetMetadataResponse.newBuilder();
-            var topic = metadata.addTopicsBuilder().setName("t").setTopicId("id");
-            topic.addPartitionsBuilder().getLeaderBuilder().setEndpoint("a:1");
-            wire.calls(GetMetadataRequest.class).get(0).respond(metadata.build());
+        consumer.assign(List.of(PARTITION));
+        consumer.seek(PARTITION, 0);
+        consumer.poll(Duration.ZERO);
+        var metadata = GetMetadataResponse.newBuilder();
+        var topic = metadata.addTopicsBuilder().setName("t").setTopicId("id");
+        topic.addPartitionsBuilder().getLeaderBuilder().setEndpoint("a:1");
+        wire.calls(GetMetadataRequest.class).get(0).respond(metadata.build());
 
-return consumer;
+        return consumer;
     }
 
     /** Returns the size limit of the next fetch, whose response takes this long to arrive. */

@@ -6,27 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.proto.v1.QueueServiceGrpc;
-import dev.balsa.proto.v1.ReceiveRequest;
-import dev.balsa.proto.v1.TopicServiceGrpc;
-import dev.balsa.proto.v1.DeleteTopicRequest;
-import com.google.protobuf.Empty;
-import io.grpc.Server;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientCall;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.ServerCalls;
-import io.grpc.inprocess.InProcessServerBuilder;
-import io.grpc.inprocess.InProcessChannelBuilder;
-import java.io.IOException;
-import java.util.concurrent.atomic.AtomicInteger;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.ScriptedNetwork;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.Backoff;
+import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -35,10 +21,23 @@ import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.Reason;
+import dev.balsa.proto.v1.ReceiveRequest;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.ServerCalls;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +45,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.SubstituteLoggingEvent;
 import org.slf4j.helpers.MessageFormatter;
@@ -281,9 +281,15 @@ class ClientContractTest {
                 (probes.incrementAndGet() == 1 ? Status.DEADLINE_EXCEEDED : Status.UNIMPLEMENTED).asException()));
         var service = ServerServiceDefinition.builder("grpc.health.v1.Health").addMethod(Connection.PROBE, health);
         String name = InProcessServerBuilder.generateName();
-        Server server = InProcessServerBuilder.forName(name).directExecutor().addService(service.build()).build();
+        Server server = InProcessServerBuilder.forName(name)
+                .directExecutor()
+                .addService(service.build())
+                .build();
         server.start();
-        ChannelFactory factory = endpoint -> InProcessChannelBuilder.forName(name).directExecutor().intercept(new NoDeadlines()).build();
+        ChannelFactory factory = endpoint -> InProcessChannelBuilder.forName(name)
+                .directExecutor()
+                .intercept(new NoDeadlines())
+                .build();
         try (var proxied = new ClientNetwork(factory, List.of("proxy"), true, wire, tick -> {})) {
             Connection connection = proxied.newChannels().get("proxy");
             connection.awaitHealthyProxy(TopicServiceGrpc.getGetTopicMethod(), 60_000);

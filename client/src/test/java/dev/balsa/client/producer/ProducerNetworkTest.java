@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.proto.v1.InitProducerRequest;
-import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.client.fake.ScriptedNetwork;
 import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.Inbox;
@@ -14,6 +12,8 @@ import dev.balsa.client.net.MetadataCache;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import java.util.List;
@@ -103,21 +103,25 @@ class ProducerNetworkTest {
     }
 
     private Sender sender(ClientNetwork network, boolean idempotent) {
- return new Sender(
-            ProducerSettings.of(
-                    ProducerConfig.TABLE.read(Map.of("bootstrap.servers", String.join(",", network.brokers()), "enable.idempotence", idempotent)),
-                    NOPLogger.NOP_LOGGER),
-            wire,
-            new Random(1),
-            new Inbox(),
-            network.newChannels(),
-            network.newChannels(),
-            new MetadataCache(),
-            accumulator,
-            budget,
-            metrics,
-            "test");
-}
+        return new Sender(
+                ProducerSettings.of(
+                        ProducerConfig.TABLE.read(Map.of(
+                                "bootstrap.servers",
+                                String.join(",", network.brokers()),
+                                "enable.idempotence",
+                                idempotent)),
+                        NOPLogger.NOP_LOGGER),
+                wire,
+                new Random(1),
+                new Inbox(),
+                network.newChannels(),
+                network.newChannels(),
+                new MetadataCache(),
+                accumulator,
+                budget,
+                metrics,
+                "test");
+    }
 
     private DeliveryFuture append(int bytes) {
         return accumulator.append("t", 0, new OutgoingRecord(0, null, new byte[bytes], List.of(), null));
@@ -149,7 +153,8 @@ class ProducerNetworkTest {
                     .filter(call -> call.endpoint().equals("b:1"))
                     .forEach(call -> call.respond(metadata.build()));
             wire.calls(InitProducerRequest.class)
-                    .forEach(call -> call.respond(InitProducerResponse.newBuilder().setProducerId(1).build()));
+                    .forEach(call -> call.respond(
+                            InitProducerResponse.newBuilder().setProducerId(1).build()));
             wire.run(100);
         }
     }
