@@ -71,7 +71,8 @@ def nginx(config, cluster, work):
 
 
 def haproxy(config, cluster, work):
-    config = replace(r"broker(\d):9092 port 9292", lambda m: f"broker{m[1]}:9092 port {cluster.http_port(int(m[1]))}", config)
+    for broker in 1, 2, 3:
+        config = replace(f"(broker{broker}:9092 port) 9292", rf"\1 {cluster.http_port(broker)}", config)
     (work / "config").write_text(localize(config, cluster))
     return ["haproxy", "-db", "-q", "-f", work / "config"]
 

@@ -36,7 +36,8 @@ export class BrokerLink {
     this.endpoint = endpoint;
     this.windows = windows ?? { upload: new TransferWindow(), download: new TransferWindow() };
     this.#context = context;
-    const connection = () => new Connection(endpoint, context.isSingleAddress(), () => context.open(endpoint), context.clock, this.windows);
+    const connection = () =>
+      new Connection(endpoint, context.isSingleAddress(), () => context.open(endpoint), context.clock, this.windows);
     this.#both = [(this.#data = connection()), (this.#control = connection())];
   }
 

@@ -82,6 +82,18 @@ class GroupTest {
     }
 
     @Test
+    void throttledHeartbeatsAreRepeated() {
+        try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
+                BalsaConsumer<String, String> consumer = member(cluster)) {
+            consumer.subscribe(List.of(TOPIC), listener);
+            pollUntil(consumer, () -> !consumer.assignment().isEmpty());
+            cluster.group().evictHeartbeats(3);
+            pollUntil(consumer, () -> cluster.group().heartbeatsToEvict() == 0);
+            assertEquals(List.of("assigned [" + P0 + "]"), events);
+        }
+    }
+
+    @Test
     void consumesAssignmentAndLeavesOnClose() {
         try (FakeCluster cluster = ConsumerFixture.cluster(3, 2)) {
             ConsumerFixture.write(cluster, P0, 0, 2);

@@ -50,6 +50,7 @@ public final class FakeGroup {
     final List<CommitOffsetsRequest> commits = new ArrayList<>();
     private final Map<TopicPartition, CommitOffsetsRequest> lastCommits = new HashMap<>();
     boolean silent;
+    int heartbeatsToEvict;
 
     @Nullable
     Reason joinError;
@@ -278,6 +279,19 @@ public final class FakeGroup {
         synchronized (cluster) {
             members.clear();
             cluster.notifyAll();
+        }
+    }
+
+    /** Ends so many heartbeats with {@code THROTTLED}, after their wait. */
+    public void evictHeartbeats(int count) {
+        synchronized (cluster) {
+            heartbeatsToEvict = count;
+        }
+    }
+
+    public int heartbeatsToEvict() {
+        synchronized (cluster) {
+            return heartbeatsToEvict;
         }
     }
 

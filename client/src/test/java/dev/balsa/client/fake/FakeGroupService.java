@@ -81,6 +81,10 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
                     cluster.wait(POLL_INTERVAL_MS);
                     response = state(request);
                 }
+                if (cluster.group().heartbeatsToEvict > 0) {
+                    cluster.group().heartbeatsToEvict--;
+                    throw rejection(Reason.REASON_THROTTLED, null);
+                }
                 if (!cluster.group().silent) {
                     broker.respond(observer, response);
                 }
