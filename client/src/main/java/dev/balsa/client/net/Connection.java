@@ -141,7 +141,7 @@ public final class Connection {
 
     /** Returns whether this may be the connection to a proxy that works, so that a silent call is a broker's fault. */
     public boolean isResponsiveProxy() {
-        return mayBeProxy && ticker.nowMs() - receivedAtMs < OVERDUE_MS && !isReceiving();
+        return mayBeProxy && ticker.nowMs() - receivedAtMs <= OVERDUE_MS && !isReceiving();
     }
 
     /** Returns null unless the calls of this method are abandoned and repeated behind a proxy. */
