@@ -96,9 +96,9 @@ class EveryRole:
     def test_gets_past_a_frozen_broker_behind_a_proxy(self):
         self.rate, self.record_size = 10_000_000, 1 << 20
         self.begin(single_address=True)
-        self.is_held = first_calls(Produce=1, Fetch=1, Check=1)
-        self.run_for(1)
-        self.assertTrue(self.run_for(3))
+        self.is_held = first_calls(Produce=3, Fetch=3, Check=1)
+        self.run_for(3)
+        self.assertTrue(self.run_for(6))
 
     def test_waits_for_a_slow_broker_behind_a_proxy(self):
         self.begin(single_address=True)
