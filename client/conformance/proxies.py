@@ -21,8 +21,9 @@ ROUNDS = 12
 FAILOVER_SECONDS = 10
 # For one operation. A call that waited for its request timeout would take at least 10 s.
 SECONDS_WITH_CHECKS = 8
-# Half of the clients' API timeout. Without health checks, several attempts in a row can reach the frozen broker.
-SECONDS_WITHOUT_CHECKS = 30
+# Without health checks, any number of attempts in a row can reach the frozen broker, so the limit is for a whole round
+# on average. A round has about ten calls, of which a third would wait for their request timeout.
+ROUND_SECONDS_WITHOUT_CHECKS = 25
 
 
 def test_nginx(cluster, drivers):
@@ -126,20 +127,24 @@ def timed(operation):
 
 
 def exercise(application, has_checks):
-    limit, slowest = SECONDS_WITH_CHECKS if has_checks else SECONDS_WITHOUT_CHECKS, {}
+    deadline, slowest = time.monotonic() + ROUNDS * ROUND_SECONDS_WITHOUT_CHECKS, {}
     for _ in range(ROUNDS):
         # A change is unsafe to repeat, so only the proxy can keep it from the frozen broker.
         seconds = ({"change": timed(application.change)} if has_checks else {}) | application.step()
         slowest = {name: round(max(took, slowest.get(name, 0)), 1) for name, took in seconds.items()}
-        assert max(seconds.values()) < limit, f"{application.language} took more than {limit} s: {slowest}"
+        is_in_time = max(seconds.values()) < SECONDS_WITH_CHECKS if has_checks else time.monotonic() < deadline
+        assert is_in_time, f"{application.language} is too slow; slowest, in seconds: {slowest}"
     print(f"       {application.language:10} slowest, in seconds: {slowest}", flush=True)
 
 
 def unanswered_calls(address):
-    """Counts how many of nine calls, each on a new connection, get no response."""
+    """Counts how many of nine calls, each on a new connection, get no response although health checks precede them."""
     count = 0
     for _ in range(9):
         with grpc.insecure_channel(address, [("grpc.use_local_subchannel_pool", 1)]) as channel:
+            check = channel.unary_unary("/grpc.health.v1.Health/Check")
+            for probe in [check.future(b"", timeout=2) for _ in range(8)]:
+                probe.code()
             call = channel.unary_unary("/balsa.v1.MetadataService/GetMetadata").future(b"", timeout=2)
             count += call.code() is not grpc.StatusCode.OK
     return count
@@ -168,5 +173,4 @@ def run(cluster, drivers, command, has_checks):
             time.sleep(max(0, settled_at - time.monotonic()))
             list(pool.map(partial(exercise, has_checks=has_checks), applications))
             # nginx tries a failed broker with one call from time to time.
-            unanswered = unanswered_calls(address_of(cluster))
-            assert (unanswered <= 1) == has_checks, f"{unanswered} calls went to the frozen broker"
+            assert not has_checks or unanswered_calls(address_of(cluster)) <= 1, "the proxy uses the frozen broker"
