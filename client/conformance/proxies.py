@@ -131,10 +131,15 @@ def exercise(application, has_checks):
     for _ in range(ROUNDS):
         # A change is unsafe to repeat, so only the proxy can keep it from the frozen broker.
         seconds = ({"change": timed(application.change)} if has_checks else {}) | application.step()
-        slowest = {name: round(max(took, slowest.get(name, 0)), 1) for name, took in seconds.items()}
+        slowest = {name: max(took, slowest.get(name, 0)) for name, took in seconds.items()}
         is_in_time = max(seconds.values()) < SECONDS_WITH_CHECKS if has_checks else time.monotonic() < deadline
         assert is_in_time, f"{application.language} is too slow; slowest, in seconds: {slowest}"
-    print(f"       {application.language:10} slowest, in seconds: {slowest}", flush=True)
+    report(application, "slowest afterwards", slowest)
+
+
+def report(application, title, seconds):
+    times = ", ".join(f"{name} {took:.1f} s" for name, took in seconds.items())
+    print(f"       {application.language:10} {title}: {times}", flush=True)
 
 
 def unanswered_calls(address):
@@ -169,7 +174,8 @@ def run(cluster, drivers, command, has_checks):
         with cluster.frozen(3):
             settled_at = time.monotonic() + FAILOVER_SECONDS
             # These calls are in flight during the failover, which the brokers' election timeout decides.
-            list(pool.map(Application.step, applications))
+            for application, seconds in zip(applications, pool.map(Application.step, applications)):
+                report(application, "during the failover", seconds)
             time.sleep(max(0, settled_at - time.monotonic()))
             list(pool.map(partial(exercise, has_checks=has_checks), applications))
             # nginx tries a failed broker with one call from time to time.
