@@ -142,7 +142,7 @@ def report(application, title, seconds):
     print(f"       {application.language:10} {title}: {times}", flush=True)
 
 
-def unanswered_calls(address):
+def count_failed_calls(address):
     """Counts how many of nine calls, each on a new connection, get no response although health checks precede them."""
     count = 0
     for _ in range(9):
@@ -179,4 +179,4 @@ def run(cluster, drivers, command, has_checks):
             time.sleep(max(0, settled_at - time.monotonic()))
             list(pool.map(partial(exercise, has_checks=has_checks), applications))
             # nginx tries a failed broker with one call from time to time.
-            assert not has_checks or unanswered_calls(address_of(cluster)) <= 1, "the proxy uses the frozen broker"
+            assert not has_checks or count_failed_calls(address_of(cluster)) <= 1, "the proxy uses the frozen broker"
