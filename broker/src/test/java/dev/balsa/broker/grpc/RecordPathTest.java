@@ -427,6 +427,29 @@ class RecordPathTest {
         assertEquals(3, found.getLast());
     }
 
+    @Test
+    void segmentReadsDoNotPileUpBeforeABusyLoop() {
+        append(plain("v".repeat(500_000)));
+        world.group.storeTo(world.group.status().lastIndex());
+        List<RecordedCall<FetchRequest, FetchResponse>> calls = new ArrayList<>();
+        for (int i = 0; i < 24; i++) {
+            calls.add(new RecordedCall<>());
+            FetchServiceGrpc.newStub(rpc.channel).fetch(request(0).build(), calls.getLast());
+        }
+        world.group.run();
+        assertEquals(24, world.coldReads.size());
+
+        while (!world.coldReads.isEmpty()) {
+            world.coldReads.remove().run();
+        }
+        world.group.run();
+
+        assertEquals(7, world.coldReads.size(), "17 reads reach 8 MiB, and the others are repeated");
+        settle();
+        calls.forEach(call -> assertEquals(
+                1, call.response().getPartitions(0).getData().getRecords().getRecordsCount()));
+    }
+
     private static ByteString value(int index, int sizeBytes) {
         return ByteString.copyFrom(ByteBuffer.allocate(sizeBytes).putInt(0, index));
     }

@@ -528,6 +528,7 @@ public final class ReadPath {
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
+                            coldReads.regularReads().remove(isLarge ? 0 : payloadBytes(entries));
                             onColdRead(request, entries, compactedOffset);
                             if (isLarge) {
                                 coldReads.largeReads().end();
@@ -547,8 +548,11 @@ public final class ReadPath {
                 failure -> fail(request, failure));
     }
 
-    /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
+    /** Returns empty if the read must be repeated, because too many others have not been charged yet. */
     private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
+        if (!coldReads.regularReads().hasRoom(clock.nanos())) {
+            return Optional.empty();
+        }
         StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes));
         if (scanBytes < MIN_SCAN_BYTES && SparseBatches.hasGap(entries.list())) {
             entries.close();
@@ -558,6 +562,7 @@ public final class ReadPath {
             entries.close();
             return Optional.empty();
         }
+        coldReads.regularReads().add(isLarge(entries) ? 0 : payloadBytes(entries), clock.nanos());
         return Optional.of(entries);
     }
 

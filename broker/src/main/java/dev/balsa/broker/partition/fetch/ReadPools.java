@@ -10,11 +10,11 @@ import java.util.concurrent.Executor;
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
  */
-public record ReadPools(Executor general, Executor backlog, LargeReadPermit largeReads) {
+public record ReadPools(Executor general, Executor backlog, LargeReadPermit largeReads, UnchargedReads regularReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
 
     public ReadPools(Executor general, Executor backlog) {
-        this(general, backlog, new LargeReadPermit());
+        this(general, backlog, new LargeReadPermit(), new UnchargedReads());
     }
 
     /** Uses one executor for all reads. */
