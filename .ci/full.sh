@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance proxies tutorials security http storage-format monitoring browser
+  memory-tests held-calls other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance proxies tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror mirror-versions test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
   pit-{core,runtime,broker})
 
@@ -38,10 +38,15 @@ run_tagged_tests() {
   else
     for package in ${test_packages[$1]}; do patterns+="dev/balsa/$package/**/*Test,"; done
   fi
+  if [[ $1 == memory-tests ]]; then patterns+='!**/HeldCallsTest'; fi
   # The simulator does not depend on spare CPU, so it may use two JVMs.
   local forks=1
   if [[ $1 == simulator-* ]]; then forks=2; fi
   run_tests -Pfull -Dgroups=full -Dtest="${patterns%,}" -Dbalsa.test.forks=$forks -Dseed="$seed" "${@:2}"
+}
+
+part_held-calls() {
+  run_tests -Pfull -Dgroups=full -Dtest=HeldCallsTest -Dbalsa.test.forks=1
 }
 
 part_disaster-tests() {

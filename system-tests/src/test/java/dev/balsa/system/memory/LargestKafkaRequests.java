@@ -70,19 +70,28 @@ final class LargestKafkaRequests {
     static List<byte[]> of(ApiKeys key, short version, Uuid wideTopicId) {
         List<byte[]> frames = new ArrayList<>();
         for (Shape shape : Shape.values()) {
-            Struct body = new LargestKafkaRequests(key, shape, wideTopicId)
-                    .struct(key.messageType.requestSchemas()[version], 0, 0);
-            var header = new RequestHeader(key, version, "largest", 1);
-            var cache = new ObjectSerializationCache();
-            int sizeBytes = header.data().size(cache, header.headerVersion()) + body.sizeOf();
-            ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + sizeBytes).putInt(sizeBytes);
-            header.data().write(new ByteBufferAccessor(frame), cache, header.headerVersion());
-            body.writeTo(frame);
-            if (frames.stream().noneMatch(other -> Arrays.equals(other, frame.array()))) {
-                frames.add(frame.array());
+            byte[] frame = new LargestKafkaRequests(key, shape, wideTopicId).frame(version);
+            if (frames.stream().noneMatch(other -> Arrays.equals(other, frame))) {
+                frames.add(frame);
             }
         }
         return frames;
+    }
+
+    /** Returns the frame that selects everything, which is small unless it has records. */
+    static byte[] selectingAll(ApiKeys key, short version, Uuid wideTopicId) {
+        return new LargestKafkaRequests(key, Shape.ALL, wideTopicId).frame(version);
+    }
+
+    private byte[] frame(short version) {
+        Struct body = struct(key.messageType.requestSchemas()[version], 0, 0);
+        var header = new RequestHeader(key, version, "largest", 1);
+        var cache = new ObjectSerializationCache();
+        int sizeBytes = header.data().size(cache, header.headerVersion()) + body.sizeOf();
+        ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + sizeBytes).putInt(sizeBytes);
+        header.data().write(new ByteBufferAccessor(frame), cache, header.headerVersion());
+        body.writeTo(frame);
+        return frame.array();
     }
 
     /** @param number of the element in the long list that contains the struct */

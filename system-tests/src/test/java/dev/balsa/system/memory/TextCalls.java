@@ -1,7 +1,9 @@
 package dev.balsa.system.memory;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import com.google.protobuf.util.JsonFormat;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -12,6 +14,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Map;
@@ -22,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** One gRPC connection that takes requests in protobuf's text format, and retries nothing. */
 final class TextCalls implements AutoCloseable {
@@ -54,7 +58,17 @@ final class TextCalls implements AutoCloseable {
     private final ManagedChannel channel;
 
     TextCalls(String address) {
+        this(address, null);
+    }
+
+    /** @param login the value of the {@code authorization} header, or null */
+    TextCalls(String address, @Nullable String login) {
+        var headers = new Metadata();
+        if (login != null) {
+            headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), login);
+        }
         channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
     }
@@ -78,6 +92,14 @@ final class TextCalls implements AutoCloseable {
             throw new IllegalArgumentException(method, e);
         }
         return request.build();
+    }
+
+    static String json(String method, String text) {
+        try {
+            return JsonFormat.printer().omittingInsignificantWhitespace().print(parse(method, text));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException(method, e);
+        }
     }
 
     /** @throws io.grpc.StatusRuntimeException if the call fails */
