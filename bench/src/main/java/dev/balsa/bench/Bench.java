@@ -3,6 +3,7 @@ package dev.balsa.bench;
 import dev.balsa.bench.compare.ClientRun;
 import dev.balsa.bench.compare.Comparison;
 import dev.balsa.bench.compare.Consume;
+import dev.balsa.bench.compare.Fairness;
 import dev.balsa.bench.compare.WideConsumer;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
 import dev.balsa.bench.growth.Ageing;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Option;
             LeaderKills.class,
             LoadedFailover.class,
             Overload.class,
+            Fairness.class,
             SmallWrites.class,
             Operations.class,
             Restart.class,
