@@ -54,6 +54,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.CallbackHandler;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.sasl.Sasl;
+import javax.security.sasl.SaslClient;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
@@ -125,6 +131,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -299,6 +306,50 @@ class SecurityTest {
                         SaslAuthenticationException.class, intruder.listTopics().names());
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
+    void aStalePasswordDoesNotBlockTheRightOne(String mechanism) throws Exception {
+        String user = "rotated-" + mechanism.toLowerCase(Locale.ROOT);
+        addUser(user, AclOperation.DESCRIBE);
+        eventually(() -> assertEquals("", loginError(mechanism, user, PASSWORD)));
+        for (int i = 0; i < 12; i++) {
+            assertEquals("the user name or password is wrong", loginError(mechanism, user, "stale"));
+        }
+        assertEquals("", loginError(mechanism, user, PASSWORD));
+    }
+
+    /** Returns an empty string if the login succeeds. */
+    private static String loginError(String mechanism, String user, String password) throws Exception {
+        SaslClient sasl = mechanism.equals("PLAIN")
+                ? Sasl.createSaslClient(new String[] {mechanism}, null, "kafka", "", Map.of(), answers(user, password))
+                : new ScramSaslClient(
+                        org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(mechanism),
+                        answers(user, password));
+        try (RawClient client = connect(1)) {
+            var response =
+                    login(client, mechanism, new String(sasl.evaluateChallenge(new byte[0]), StandardCharsets.UTF_8));
+            if (!sasl.isComplete() && response.errorCode() == 0) {
+                response = client.call(
+                        new SaslAuthenticateRequestData().setAuthBytes(sasl.evaluateChallenge(response.authBytes())),
+                        2,
+                        SaslAuthenticateResponseData.class);
+            }
+            return response.errorCode() == 0 ? "" : response.errorMessage();
+        }
+    }
+
+    private static CallbackHandler answers(String user, String password) {
+        return callbacks -> {
+            for (Callback callback : callbacks) {
+                if (callback instanceof NameCallback name) {
+                    name.setName(user);
+                } else if (callback instanceof PasswordCallback secret) {
+                    secret.setPassword(password.toCharArray());
+                }
+            }
+        };
     }
 
     @Test

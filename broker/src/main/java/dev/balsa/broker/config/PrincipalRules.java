@@ -21,10 +21,24 @@ public final class PrincipalRules {
             Pattern.compile("\\G\\s*(?:(DEFAULT)|RULE:" + FIELD + FIELD + "([LU]?))?\\s*(?:,|$)");
 
     private static final Pattern GROUP_REFERENCE = Pattern.compile("\\\\.|\\$(\\d)");
+    /** An escaped character, or a reference to a group. */
+    private static final Pattern TEMPLATE_PART = Pattern.compile("\\\\(.)|\\$(?:\\d|\\{\\w+})");
 
     private record Rule(Pattern pattern, String replacement, String letterCase) {
         String apply(String subject) {
-            String name = pattern.matcher(subject).replaceAll(replacement);
+            return inCase(pattern.matcher(subject).replaceAll(replacement));
+        }
+
+        /** Takes the text before the first reference to a group, and that after the last. */
+        NameRange names() {
+            String[] literals = TEMPLATE_PART
+                    .matcher(replacement)
+                    .replaceAll(part -> part.group(1) == null ? "\0" : "$1")
+                    .split("\0", -1);
+            return new NameRange(inCase(literals[0]), inCase(literals[literals.length - 1]));
+        }
+
+        private String inCase(String name) {
             return switch (letterCase) {
                 case "L" -> name.toLowerCase(Locale.ROOT);
                 case "U" -> name.toUpperCase(Locale.ROOT);
@@ -87,6 +101,14 @@ public final class PrincipalRules {
                 .filter(rule -> rule.pattern().matcher(subject).matches())
                 .findFirst()
                 .map(rule -> rule.apply(subject));
+    }
+
+    /** Returns the names that each rule can give; empty if no certificate can get one. */
+    public List<NameRange> names() {
+        return rules.stream()
+                .filter(rule -> !rule.replacement().isBlank())
+                .map(Rule::names)
+                .toList();
     }
 
     @Override

@@ -82,7 +82,7 @@ public final class TlsKeys {
             "jwt.jwks.url",
             ConfigType.text(2_048),
             "",
-            "The https: or file: URL of the keys that sign tokens. They are cached for 5 minutes, and read again for an unknown key id.");
+            "The https: or file: URL of the keys that sign tokens. They are read at least every minute, and again for an unknown key id.");
     public static final ConfigKey<String> JWT_ISSUER =
             key("jwt.issuer", ConfigType.text(2_048), "", "The iss claim that a token must have.");
     public static final ConfigKey<String> JWT_AUDIENCE =

@@ -64,7 +64,8 @@ public enum Limit {
     REQUEST_MEMORY(
             Unit.BYTES,
             Effect.THROTTLING,
-            "keep fewer calls open, end those of one client with `balsa cluster disconnect`, or raise the heap");
+            "keep fewer calls open, end those of one client with `balsa cluster disconnect`, or raise the heap"),
+    LOGINS(Unit.COUNT, Effect.BACKPRESSURE, "retry shortly, and stop the clients whose logins fail");
 
     /** The key of the limit's id in {@link Failure#metadata}. */
     static final String METADATA_KEY = "limit";

@@ -1,7 +1,6 @@
 package dev.balsa.broker.security;
 
 import dev.balsa.broker.config.AuthenticationMethod;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.Principal;
@@ -9,65 +8,44 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.tls.HandshakeErrors;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the credentials of a client into a principal, for one listener. Thread-safe; never blocks the caller. */
 public final class Authenticator {
-    /** The origin of a login. */
-    record Client(String listener, String host, List<X509Certificate> chain) {}
-
     /**
-     * Separate, so that an unreachable identity provider does not delay passwords. Each has one thread, which bounds
-     * the CPU that unauthenticated clients can take, and records a failure before it checks the next guess.
+     * The origin of a login.
+     *
+     * @param connection differs between connections
      */
-    record Workers(Executor passwords, Executor tokens) {}
-
-    @FunctionalInterface
-    private interface Check {
-        Principal run() throws FailureException;
-    }
+    record Client(String listener, String host, List<X509Certificate> chain, Object connection) {}
 
     private static final String CERTIFICATE_PREFIX = "certificate:";
     private static final int MAX_NAME_LENGTH = 255;
-    private static final long BUSY_RETRY_MS = 200;
 
     private final Set<AuthenticationMethod> methods;
     private final Set<String> saslMechanisms;
     private final boolean requiresCertificate;
     private final @Nullable ListenerTls tls;
     private final @Nullable TokenVerifier tokens;
-    private final UserDirectory users;
-    private final LoginThrottle throttle;
-    private final Workers workers;
-    private final InstantSource clock;
+    private final Logins logins;
 
     Authenticator(
             ListenerSecuritySettings settings,
             @Nullable ListenerTls tls,
-            UserDirectory users,
-            LoginThrottle throttle,
-            Workers workers,
-            InstantSource clock) {
-        ListenerSecuritySettings.Jwt jwt = settings.jwt();
+            @Nullable TokenVerifier tokens,
+            Logins logins) {
         this.methods = settings.methods();
         this.saslMechanisms = settings.saslMechanisms();
         this.requiresCertificate = settings.requiresCertificate();
         this.tls = tls;
-        this.tokens = jwt == null ? null : new TokenVerifier(jwt, clock);
-        this.users = users;
-        this.throttle = throttle;
-        this.workers = workers;
-        this.clock = clock;
+        this.tokens = tokens;
+        this.logins = logins;
     }
 
     /** False if every client is anonymous, whatever it sends. */
@@ -84,11 +62,6 @@ public final class Authenticator {
         return saslMechanisms;
     }
 
-    /** The limit on failed logins, for a listener that runs an exchange of its own, such as SCRAM. */
-    public LoginThrottle throttle() {
-        return throttle;
-    }
-
     /**
      * Starts the authentication session of one connection.
      *
@@ -96,7 +69,7 @@ public final class Authenticator {
      * @param chain from {@link ListenerTls#certificates}
      */
     public LoginSession newSession(String listener, String host, List<X509Certificate> chain) {
-        return new LoginSession(this, new Client(listener, host, chain));
+        return new LoginSession(this, logins, new Client(listener, host, chain, new Object()));
     }
 
     /**
@@ -108,7 +81,10 @@ public final class Authenticator {
         for (Throwable cause = error; cause != null; cause = cause.getCause()) {
             if (cause instanceof ImmediateTrust.RejectedException rejected) {
                 String reason = String.valueOf(rejected.getMessage());
-                users.onLoginFailed(Printable.of(CERTIFICATE_PREFIX + rejected.commonName()), host, listener, reason);
+                logins.audit(
+                        new Client(listener, host, List.of(), error),
+                        CERTIFICATE_PREFIX + rejected.commonName(),
+                        reason);
                 return Optional.of(reason);
             }
         }
@@ -117,100 +93,64 @@ public final class Authenticator {
 
     /** Whether a login still stands: its token has not expired, and its password has not been changed or deleted. */
     public boolean isCurrent(Principal login) {
-        return remainingMs(login) > 0 && users.isCurrent(login);
+        return logins.isCurrent(login);
     }
 
     /** The time until a login expires. */
     public long remainingMs(Principal login) {
-        return login.expiresAtMs() == Principal.NEVER ? Long.MAX_VALUE : login.expiresAtMs() - clock.millis();
+        return logins.remainingMs(login);
     }
 
-    CompletableFuture<Principal> authenticate(Client client, @Nullable String authorization) {
-        if (requiresCertificate && (tls == null || client.chain().isEmpty())) {
+    /** Changes when the keys for tokens do. */
+    long keysVersion() {
+        return tokens == null ? 0 : tokens.keysVersion();
+    }
+
+    /** Returns a complete future, which has failed if the listener requires a valid certificate and there is none. */
+    CompletableFuture<Principal> checkRequiredCertificate(Client client) {
+        if (!requiresCertificate) {
+            return CompletableFuture.completedFuture(Principal.ANONYMOUS);
+        }
+        if (tls == null || client.chain().isEmpty()) {
             return Futures.failed(ErrorReason.CREDENTIALS_MISSING, "this listener requires a client certificate");
         }
-        if (authorization != null && isEnabled()) {
-            Credentials credentials = Credentials.parse(authorization);
-            Executor worker = credentials instanceof Credentials.Token ? workers.tokens() : workers.passwords();
-            return attempt(client, credentials.user(), worker, () -> {
-                if (requiresCertificate) {
-                    validate(Objects.requireNonNull(tls), client);
-                }
-                return verify(credentials);
-            });
-        }
+        return checkCertificate(client, () -> {
+            validate(tls, client);
+            return Principal.ANONYMOUS;
+        });
+    }
+
+    /** Authenticates a client that has sent no header. The future is complete. */
+    CompletableFuture<Principal> authenticate(Client client) {
         if (tls != null
                 && accepts(AuthenticationMethod.CERTIFICATE)
                 && !client.chain().isEmpty()) {
-            // Named apart, so that wrong passwords for a user do not throttle its certificate.
-            String name = CERTIFICATE_PREFIX + CommonName.of(client.chain().getFirst());
-            // On the caller's thread, like the handshake that this completes.
-            return attempt(client, name, Runnable::run, () -> verify(tls, client));
+            return checkCertificate(client, () -> verify(tls, client));
         }
         return accepts(AuthenticationMethod.ANONYMOUS)
                 ? CompletableFuture.completedFuture(Principal.ANONYMOUS)
                 : Futures.failed(ErrorReason.CREDENTIALS_MISSING, "no credentials were sent; " + accepted());
     }
 
-    private CompletableFuture<Principal> attempt(Client client, String user, Executor worker, Check check) {
-        CompletableFuture<Principal> login = new CompletableFuture<>();
-        try {
-            throttle.check(client.host(), user);
-            worker.execute(() -> {
-                try {
-                    // Again, since earlier guesses may have failed while this one was queued.
-                    throttle.check(client.host(), user);
-                    login.complete(recordingFailure(client, user, check));
-                } catch (FailureException | RuntimeException e) {
-                    login.completeExceptionally(e);
-                }
-            });
-        } catch (FailureException e) {
-            login.completeExceptionally(e);
-        } catch (RejectedExecutionException e) {
-            login.completeExceptionally(
-                    Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, "too many logins are waiting; retry shortly")
-                            .withRetryAfterMs(BUSY_RETRY_MS)
-                            .toException());
-        }
-        return login;
+    /** On the caller's thread, like the handshake that this completes. */
+    private CompletableFuture<Principal> checkCertificate(Client client, Futures.Computation<Principal> check) {
+        // Limited per connection, since anyone can make a certificate with the name of another.
+        return logins.reported(
+                client,
+                CERTIFICATE_PREFIX + CommonName.of(client.chain().getFirst()),
+                () -> CompletableFuture.completedFuture(logins.verifySigned(client, client.connection(), check)));
     }
 
-    private Principal recordingFailure(Client client, String user, Check check) throws FailureException {
-        try {
-            return check.run();
-        } catch (FailureException e) {
-            if (!e.failure().reason().isRetriable()) {
-                throttle.recordFailure(client.host(), user);
-                users.onLoginFailed(
-                        Printable.of(user),
-                        client.host(),
-                        client.listener(),
-                        e.failure().message());
-            }
-            throw e;
-        }
-    }
-
-    private Principal verify(Credentials credentials) throws FailureException {
-        return switch (credentials) {
-            case Credentials.Password(String user, String password)
-            when accepts(AuthenticationMethod.PASSWORD) -> {
-                Principal principal = users.verify(user, password);
-                if (principal == null) {
-                    throw invalid("the user name or password is wrong");
-                }
-                yield principal;
-            }
-            case Credentials.Token(String text)
-            when tokens != null -> {
-                TokenVerifier.Token token = tokens.verify(text);
-                yield principal(token.user()).expiringAt(token.expiresAtMs());
-            }
+    CompletableFuture<Principal> authenticate(Client client, String authorization) {
+        Credentials credentials = Credentials.parse(authorization);
+        return logins.reported(client, credentials.user(), () -> switch (credentials) {
+            case Credentials.Password given
+            when accepts(AuthenticationMethod.PASSWORD) -> logins.password(client, given);
+            case Credentials.Token(String text) when tokens != null -> logins.token(client, tokens, text);
             case Credentials.Malformed() ->
                 throw invalid("the authorization header must be 'Basic base64(user:password)' or 'Bearer token'");
             default -> throw invalid("a " + credentials + " was sent, but " + accepted());
-        };
+        });
     }
 
     private static Principal verify(ListenerTls tls, Client client) throws FailureException {
@@ -232,7 +172,7 @@ public final class Authenticator {
         }
     }
 
-    private static Principal principal(String user) throws FailureException {
+    static Principal principal(String user) throws FailureException {
         if (user.isBlank()
                 || user.length() > MAX_NAME_LENGTH
                 || !Printable.of(user).equals(user)

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -28,15 +30,9 @@ public final class BrokerSecurity implements AutoCloseable {
     /** How long before its expiry a certificate is reported. */
     public static final Duration EXPIRY_WARNING = Duration.ofDays(7);
 
-    /**
-     * @param timers creates a single-threaded scheduler with the given name
-     * @param workers creates a single-threaded executor with the given name and a bounded queue
-     */
+    /** @param timers creates a single-threaded scheduler with the given name */
     public record Dependencies(
-            LongSupplier nanos,
-            InstantSource wallClock,
-            Function<String, ScheduledExecutorService> timers,
-            Function<String, ExecutorService> workers) {}
+            LongSupplier nanos, InstantSource wallClock, Function<String, ScheduledExecutorService> timers) {}
 
     private final Map<String, ListenerSecurity> listeners = new LinkedHashMap<>();
     private final List<TlsFiles<?>> files = new ArrayList<>();
@@ -47,7 +43,28 @@ public final class BrokerSecurity implements AutoCloseable {
     private final AtomicReference<@Nullable CompletableFuture<Void>> queuedReload = new AtomicReference<>();
     private volatile Executor reloader = Runnable::run;
 
-    private BrokerSecurity(@Nullable PeerTls peerTls, WrongPortLog wrongPorts) {
+    /** By the names of the listeners that use them. */
+    private final Map<List<String>, TokenKeys> tokenKeys = new LinkedHashMap<>();
+
+    private final SecuritySettings settings;
+    private final Logins logins;
+    private volatile @Nullable String bootstrapFailure;
+
+    private BrokerSecurity(
+            SecuritySettings settings,
+            @Nullable PeerTls peerTls,
+            UserDirectory users,
+            WrongPortLog wrongPorts,
+            Dependencies dependencies) {
+        this.settings = settings;
+        this.logins = new Logins(
+                users,
+                settings.administrators(),
+                new Logins.Workers(
+                        worker(AuthenticationMethod.PASSWORD, "balsa-passwords", dependencies),
+                        worker(AuthenticationMethod.JWT, "balsa-tokens", dependencies)),
+                dependencies.nanos(),
+                dependencies.wallClock());
         this.peerTls = peerTls;
         this.wrongPorts = wrongPorts;
         if (peerTls != null) {
@@ -57,7 +74,14 @@ public final class BrokerSecurity implements AutoCloseable {
 
     /** Plaintext between brokers, and no client listeners. */
     public static BrokerSecurity none() {
-        return new BrokerSecurity(null, WrongPortLog.silent());
+        return new BrokerSecurity(
+                new SecuritySettings(Map.of(), null, 0, Optional.empty(), Set.of()),
+                null,
+                UserDirectory.EMPTY,
+                WrongPortLog.silent(),
+                new Dependencies(System::nanoTime, InstantSource.system(), name -> {
+                    throw new IllegalStateException("an open node needs no thread " + name);
+                }));
     }
 
     /** @throws IOException if the PEM files are unusable */
@@ -72,13 +96,13 @@ public final class BrokerSecurity implements AutoCloseable {
             }
         }
         SecuritySettings.PeerFiles peer = settings.peerTls();
-        var security = new BrokerSecurity(peer == null ? null : new PeerTls(peer, clock), wrongPorts);
+        var security = new BrokerSecurity(
+                settings, peer == null ? null : new PeerTls(peer, clock), users, wrongPorts, dependencies);
         tls.values().forEach(listener -> security.files.add(listener.files()));
-        Authenticator.Workers workers = security.startThreads(settings, dependencies);
-        // Shared, so that more listeners do not allow more guesses.
-        var throttle = new LoginThrottle(dependencies.nanos());
+        security.followFiles(dependencies);
+        Map<String, TokenVerifier> verifiers = security.followTokenKeys(dependencies);
         settings.listeners().forEach((name, listener) -> {
-            var authenticator = new Authenticator(listener, tls.get(name), users, throttle, workers, clock);
+            var authenticator = new Authenticator(listener, tls.get(name), verifiers.get(name), security.logins);
             var clients = new ListenerClients(dependencies.nanos());
             security.clients.put(name.toUpperCase(Locale.ROOT), clients);
             security.listeners.put(name, new ListenerSecurity(name, tls.get(name), authenticator, wrongPorts, clients));
@@ -89,24 +113,83 @@ public final class BrokerSecurity implements AutoCloseable {
         return security;
     }
 
-    private Authenticator.Workers startThreads(SecuritySettings settings, Dependencies dependencies) {
-        if (!files.isEmpty()) {
-            ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
-            threads.add(timer);
+    private ScheduledExecutorService thread(String name, Dependencies dependencies) {
+        ScheduledExecutorService thread = dependencies.timers().apply(name);
+        threads.add(thread);
+        return thread;
+    }
+
+    /** One thread for each method bounds the CPU that clients without a login can take. */
+    private LoginQueue.Worker worker(AuthenticationMethod method, String name, Dependencies dependencies) {
+        if (settings.listeners().values().stream()
+                .noneMatch(listener -> listener.methods().contains(method))) {
+            return (_, _) -> {
+                throw new IllegalStateException("no listener accepts " + method);
+            };
+        }
+        ScheduledExecutorService thread = thread(name, dependencies);
+        return (task, delayMs) -> {
+            var _ = thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        };
+    }
+
+    private void followFiles(Dependencies dependencies) {
+        if (!files.isEmpty() || settings.bootstrap().isPresent()) {
+            ScheduledExecutorService timer = thread("balsa-tls", dependencies);
             reloader = timer;
             int intervalMs = settings.reloadIntervalMs();
-            var _ = timer.scheduleWithFixedDelay(
-                    () -> files.forEach(TlsFiles::reload), intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+            var _ = timer.scheduleWithFixedDelay(this::reload, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
         }
-        if (settings.listeners().values().stream()
-                .flatMap(listener -> listener.methods().stream())
-                .noneMatch(AuthenticationMethod::usesSasl)) {
-            return new Authenticator.Workers(Runnable::run, Runnable::run);
+    }
+
+    private void reload() {
+        files.forEach(TlsFiles::reload);
+        try {
+            if (settings.bootstrap().isPresent()) {
+                settings.bootstrap().get().check();
+            }
+            bootstrapFailure = null;
+        } catch (IOException e) {
+            bootstrapFailure = e.getMessage();
         }
-        ExecutorService passwords = dependencies.workers().apply("balsa-passwords-");
-        ExecutorService tokens = dependencies.workers().apply("balsa-tokens-");
-        threads.addAll(List.of(passwords, tokens));
-        return new Authenticator.Workers(passwords, tokens);
+    }
+
+    /** Returns the verifier of each listener that accepts tokens. Each URL has a thread, since any of them may hang. */
+    private Map<String, TokenVerifier> followTokenKeys(Dependencies dependencies) {
+        Map<String, TokenVerifier> verifiers = new LinkedHashMap<>();
+        for (List<String> names : settings.listenersByKeys().values()) {
+            var keys = new TokenKeys(settings.jwt(names.getFirst()).keys(), dependencies.nanos());
+            tokenKeys.put(names, keys);
+            var _ = thread("balsa-token-keys", dependencies)
+                    .scheduleWithFixedDelay(keys::tick, 0, TokenKeys.TICK_MS, TimeUnit.MILLISECONDS);
+            names.forEach(
+                    name -> verifiers.put(name, new TokenVerifier(settings.jwt(name), keys, dependencies.wallClock())));
+        }
+        return verifiers;
+    }
+
+    public Logins logins() {
+        return logins;
+    }
+
+    /** Returns what keeps clients from logging in, as of the latest reads of files and URLs. Never blocks. */
+    public List<LoginFault> loginFaults() {
+        List<LoginFault> faults = new ArrayList<>(settings.loginFaults());
+        tokenKeys.forEach((names, keys) -> keys.problem()
+                .ifPresent(cause -> faults.add(LoginFault.ofKeys(
+                        String.join(", ", names), cause, !keys.current().isEmpty()))));
+        for (TlsStatus status : tlsStatus()) {
+            ListenerSecuritySettings listener = settings.listeners().get(status.listener());
+            if (listener != null) {
+                listener.checkAuthorities(status.listener(), status.inUse().trusted())
+                        .ifPresent(faults::add);
+            }
+        }
+        String failure = bootstrapFailure;
+        if (failure != null) {
+            faults.add(new LoginFault("BOOTSTRAP_PASSWORD_UNUSABLE", true, "a restart would fail: " + failure));
+        }
+        return faults;
     }
 
     /** Returns null if brokers connect to each other in plaintext. */
@@ -141,7 +224,7 @@ public final class BrokerSecurity implements AutoCloseable {
         return files.stream().map(TlsFiles::status).toList();
     }
 
-    /** Reloads the TLS files ahead of their schedule. Never blocks, and queues at most one task. */
+    /** Reads the TLS files and the bootstrap password ahead of their schedule. Never blocks, and queues at most one task. */
     public CompletableFuture<Void> reloadSoon() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         CompletableFuture<Void> queued = queuedReload.compareAndExchange(null, done);
@@ -150,7 +233,7 @@ public final class BrokerSecurity implements AutoCloseable {
         }
         reloader.execute(() -> {
             queuedReload.set(null);
-            files.forEach(TlsFiles::reload);
+            reload();
             done.complete(null);
         });
         return done;
@@ -163,5 +246,6 @@ public final class BrokerSecurity implements AutoCloseable {
     @Override
     public void close() {
         threads.forEach(ExecutorService::shutdown);
+        logins.close();
     }
 }

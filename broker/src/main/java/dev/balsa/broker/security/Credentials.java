@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** The content of an {@code authorization} header. The string forms omit the secrets. */
 sealed interface Credentials {
-    /** The name under which failures are counted and logged. */
+    /** The name under which failures are logged. */
     default String user() {
         return "";
     }
@@ -41,7 +41,7 @@ sealed interface Credentials {
 
     /** RFC 6750. */
     record Token(String text) implements Credentials {
-        /** Differs between tokens, so that an expired one does not throttle the others of its host. */
+        /** Tells tokens apart without revealing them. */
         @Override
         public String user() {
             return "token-" + Integer.toHexString(text.hashCode());

@@ -121,6 +121,14 @@ record ListenerSecurityResolver(
             problems.add(listener + ", which fits none of " + methods + "; make it SASL_SSL, or set "
                     + ListenerKeys.prefixed(name, TlsKeys.METHODS) + " to certificate or anonymous");
         }
+        if (settings.methods().contains(CERTIFICATE)
+                && config.get(TlsKeys.PRINCIPAL_RULES)
+                        .filter(rules -> rules.names().isEmpty())
+                        .isPresent()) {
+            problems.add(
+                    option(TlsKeys.PRINCIPAL_RULES) + " gives no certificate a name, so none can log in; add a rule"
+                            + " with a replacement, or DEFAULT");
+        }
         if (settings.wantsCertificate() && config.get(TlsKeys.CLIENT_CA).isEmpty()) {
             problems.add("the listener " + name + " accepts certificates; set " + option(TlsKeys.CLIENT_CA)
                     + " to the CAs of the clients");

@@ -9,7 +9,9 @@ import dev.balsa.broker.config.SecurityProtocol;
 import dev.balsa.broker.config.TlsKeys;
 import java.net.URL;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +88,26 @@ public record ListenerSecuritySettings(
     /** Whether a client with neither TLS nor credentials is served. */
     public boolean isOpen() {
         return tls == null ? allowsAnonymous() : tls.servesPlaintext();
+    }
+
+    /** Describes a listener on which no client can log in, whatever its credentials. */
+    Optional<LoginFault> checkMethods(String name) {
+        boolean needsCertificate = requiresCertificate || methods.equals(Set.of(AuthenticationMethod.CERTIFICATE));
+        return tls == null && needsCertificate
+                ? Optional.of(LoginFault.impossible("no client can log in on the listener " + name
+                        + ", which needs a certificate but has no TLS; remove http.ssl.enable, or accept password or"
+                        + " jwt without requiring a certificate"))
+                : Optional.empty();
+    }
+
+    /** Describes a file of client CAs that holds none, such as the broker's own certificate. */
+    Optional<LoginFault> checkAuthorities(String name, List<X509Certificate> trusted) {
+        // A certificate of version 1 has no extensions, and may be a root.
+        return wantsCertificate()
+                        && trusted.stream().noneMatch(ca -> ca.getBasicConstraints() >= 0 || ca.getVersion() == 1)
+                ? Optional.of(LoginFault.impossible("ssl.ca.location of the listener " + name
+                        + " holds no CA, so only the very certificates in it can log in; add the CA of the clients"))
+                : Optional.empty();
     }
 
     /** Whether the TLS handshake asks for a client certificate. */

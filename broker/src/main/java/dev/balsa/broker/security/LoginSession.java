@@ -1,65 +1,81 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.Principal;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the logins of one connection, so that a password is hashed and a certificate validated once and not for
- * every request. A new connection starts without them, so a throttled client cannot test guesses against a cache.
- * Thread-safe.
+ * The logins of one connection. It remembers its latest header, so that guesses on other connections do not throttle
+ * it. It remembers no earlier ones, since a client that shares the connection through a proxy could test any number of
+ * guesses against them. Thread-safe.
  */
 public final class LoginSession {
-    /** A proxy may send the requests of several users on one connection. */
-    private static final int MAX_LOGINS = 16;
-
-    private static final ByteBuffer NO_HEADER = ByteBuffer.allocate(0);
+    private record Latest(Fingerprint header, long keysVersion, CompletableFuture<Principal> login) {}
 
     private final Authenticator authenticator;
+    private final Logins logins;
     private final Authenticator.Client client;
-    /** By the digest of the header, which keeps no secret in memory and reveals none through lookup times. */
-    private final Map<ByteBuffer, CompletableFuture<Principal>> logins = new HashMap<>();
+    private @Nullable CompletableFuture<Principal> withoutHeader;
+    private @Nullable Latest latest;
+    private boolean isCertificateValid;
 
-    LoginSession(Authenticator authenticator, Authenticator.Client client) {
+    LoginSession(Authenticator authenticator, Logins logins, Authenticator.Client client) {
         this.authenticator = authenticator;
+        this.logins = logins;
         this.client = client;
     }
 
     /**
-     * Authenticates one request. The future is usually complete already; otherwise a worker thread completes it.
+     * Authenticates one request. The future is usually complete already; otherwise another thread completes it.
      *
      * @param authorization the value of the {@code authorization} header, which takes precedence over a certificate
-     * @return fails with a {@link dev.balsa.broker.error.FailureException}
+     * @return fails with a {@link FailureException}
      */
     public synchronized CompletableFuture<Principal> authenticate(@Nullable String authorization) {
-        ByteBuffer key = authorization == null ? NO_HEADER : digest(authorization);
-        CompletableFuture<Principal> login = logins.get(key);
-        if (login == null || isStale(login)) {
-            if (logins.size() >= MAX_LOGINS) {
-                logins.clear();
+        if (!isCertificateValid) {
+            CompletableFuture<Principal> certificate = authenticator.checkRequiredCertificate(client);
+            if (certificate.isCompletedExceptionally()) {
+                return certificate;
             }
-            login = authenticator.authenticate(client, authorization);
-            logins.put(key, login);
+            isCertificateValid = true;
         }
-        return login;
+        if (authorization == null || !authenticator.isEnabled()) {
+            if (withoutHeader == null || isStale(withoutHeader)) {
+                withoutHeader = authenticator.authenticate(client);
+            }
+            return withoutHeader;
+        }
+        Fingerprint header = logins.fingerprint(authorization);
+        long keysVersion = authenticator.keysVersion();
+        if (latest == null
+                || !latest.header().equals(header)
+                || latest.keysVersion() != keysVersion
+                || isStale(latest.login())) {
+            latest = new Latest(header, keysVersion, authenticator.authenticate(client, authorization));
+        }
+        return latest.login();
+    }
+
+    /**
+     * Checks the SCRAM proof of an existing user on another thread, once the limit on failed logins allows it. A failure
+     * is counted and audited.
+     *
+     * @param isConnected thread-safe; the proof of a client that has left is not checked
+     * @return fails with a {@link FailureException}, which is retriable if the proof was not checked
+     */
+    public <T> CompletableFuture<T> checkProof(String user, BooleanSupplier isConnected, Futures.Computation<T> check) {
+        return logins.reported(client, user, () -> logins.proof(client, user, isConnected, check));
+    }
+
+    /** Audits an exchange that has failed before its proof, such as for an unknown user. */
+    public void auditFailure(String user, String cause) {
+        logins.audit(client, user, cause);
     }
 
     private boolean isStale(CompletableFuture<Principal> login) {
         return login.isDone() && (login.isCompletedExceptionally() || !authenticator.isCurrent(login.resultNow()));
-    }
-
-    private static ByteBuffer digest(String header) {
-        try {
-            return ByteBuffer.wrap(
-                    MessageDigest.getInstance("SHA-256").digest(header.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 }

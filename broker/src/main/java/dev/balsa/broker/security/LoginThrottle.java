@@ -3,37 +3,42 @@ package dev.balsa.broker.security;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
-import java.util.LinkedHashMap;
-import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Limits failed logins per host and user, and more loosely per host. A user is never locked out on all hosts, since
- * that would let any client deny service to it. Thread-safe.
+ * Limits failures per host and subject, such as a user, and more loosely per host. The limit of a host applies only to
+ * the subjects that have recently failed there, and no subject is ever limited on all hosts. Otherwise any client could
+ * lock out another. Thread-safe.
  */
-public final class LoginThrottle {
+final class LoginThrottle {
     /** Allows {@code burst} failures at once, and then one per interval. */
-    private record Limit(int burst, long intervalNanos) {}
+    private record Rate(int burst, long intervalNanos) {
+        long waitNanos(long debtNanos) {
+            return Math.max(0, debtNanos - (burst - 1) * intervalNanos);
+        }
 
-    /** @param user null for the limit of the whole host */
-    private record Key(String host, @Nullable String user) {
-        Limit limit() {
-            return user == null ? PER_HOST : PER_USER;
+        long plusFailure(long debtNanos) {
+            return Math.min(Math.max(0, debtNanos) + intervalNanos, burst * intervalNanos);
         }
     }
 
-    private static final Limit PER_USER = new Limit(10, TimeUnit.SECONDS.toNanos(1));
-    private static final Limit PER_HOST = new Limit(100, TimeUnit.MILLISECONDS.toNanos(100));
-    private static final int MAX_KEYS = 10_000;
+    private record Key(String host, Object subject) {}
+
+    private static final Rate PER_SUBJECT = new Rate(10, TimeUnit.SECONDS.toNanos(1));
+    private static final Rate PER_HOST = new Rate(100, TimeUnit.MILLISECONDS.toNanos(100));
+    private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LongSupplier nanos;
-    /** The time at which all failures of a key are forgiven, least recently failed first. */
-    private final SequencedMap<Key, Long> forgivenAtNanos = new LinkedHashMap<>();
+    /** Both map to the time at which all failures are forgiven. */
+    private final LruMap<Key, Long> subjects;
 
-    LoginThrottle(LongSupplier nanos) {
+    private final LruMap<String, Long> hosts;
+
+    LoginThrottle(LongSupplier nanos, int maxKeys) {
         this.nanos = nanos;
+        subjects = new LruMap<>(maxKeys);
+        hosts = new LruMap<>(maxKeys);
     }
 
     /**
@@ -41,8 +46,8 @@ public final class LoginThrottle {
      *
      * @throws FailureException {@code TOO_MANY_FAILED_LOGINS}
      */
-    public synchronized void check(String host, String user) throws FailureException {
-        long waitNanos = Math.max(waitNanos(new Key(host, null)), waitNanos(new Key(host, Printable.of(user))));
+    void check(String host, Object subject) throws FailureException {
+        long waitNanos = waitNanos(host, subject);
         if (waitNanos > 0) {
             throw Failure.of(
                             ErrorReason.TOO_MANY_FAILED_LOGINS,
@@ -52,25 +57,31 @@ public final class LoginThrottle {
         }
     }
 
-    public synchronized void recordFailure(String host, String user) {
-        record(new Key(host, null));
-        record(new Key(host, Printable.of(user)));
+    boolean allows(String host, Object subject) {
+        return waitNanos(host, subject) == 0;
     }
 
-    private long waitNanos(Key key) {
-        return debtNanos(key) - (key.limit().burst() - 1) * key.limit().intervalNanos();
+    /** Whether the host is within its limit for all subjects together. */
+    boolean allows(String host) {
+        return PER_HOST.waitNanos(debtNanos(hosts, host)) == 0;
     }
 
-    private long debtNanos(Key key) {
+    synchronized void recordFailure(String host, Object subject) {
+        var key = new Key(host, subject);
+        subjects.put(key, nanos.getAsLong() + PER_SUBJECT.plusFailure(debtNanos(subjects, key)));
+        hosts.put(host, nanos.getAsLong() + PER_HOST.plusFailure(debtNanos(hosts, host)));
+    }
+
+    private long waitNanos(String host, Object subject) {
+        long debtNanos = debtNanos(subjects, new Key(host, subject));
+        return debtNanos <= -RECENT_NANOS
+                ? 0
+                : Math.max(PER_SUBJECT.waitNanos(debtNanos), PER_HOST.waitNanos(debtNanos(hosts, host)));
+    }
+
+    /** Negative once all failures are forgiven. */
+    private <K> long debtNanos(LruMap<K, Long> forgivenAtNanos, K key) {
         Long forgivenAt = forgivenAtNanos.get(key);
-        return forgivenAt == null ? 0 : Math.max(0, forgivenAt - nanos.getAsLong());
-    }
-
-    private void record(Key key) {
-        forgivenAtNanos.putLast(
-                key, nanos.getAsLong() + debtNanos(key) + key.limit().intervalNanos());
-        if (forgivenAtNanos.size() > MAX_KEYS) {
-            forgivenAtNanos.pollFirstEntry();
-        }
+        return forgivenAt == null ? -RECENT_NANOS : forgivenAt - nanos.getAsLong();
     }
 }

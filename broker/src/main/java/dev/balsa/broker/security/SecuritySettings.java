@@ -5,11 +5,14 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.ParseException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listeners by name, including {@link ListenerConfig#HTTP} if the node has that listener
  * @param peerTls null if brokers connect to each other in plaintext
+ * @param administrators the super users and the bootstrap administrator, as principals
  */
 public record SecuritySettings(
         Map<String, ListenerSecuritySettings> listeners,
         @Nullable PeerFiles peerTls,
-        int reloadIntervalMs) {
+        int reloadIntervalMs,
+        Optional<BootstrapAdministrator> bootstrap,
+        Set<String> administrators) {
     /** @param clientCas the CAs of all client listeners, whose certificates must not pass for a broker's */
     public record PeerFiles(
             Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas, PeerTlsMode mode) {
@@ -52,10 +59,15 @@ public record SecuritySettings(
                 .distinct()
                 .toList();
         CertificateNames.of(listeners.values()).checkSuperUsers(config.get(BrokerKeys.SUPER_USERS), problems);
+        Optional<BootstrapAdministrator> bootstrap = BootstrapAdministrator.of(config);
+        Set<String> administrators = new TreeSet<>(config.get(BrokerKeys.SUPER_USERS));
+        bootstrap.ifPresent(administrator -> administrators.add(Principal.USER_PREFIX + administrator.name()));
         return new SecuritySettings(
                 Collections.unmodifiableMap(listeners),
                 peerTls(config, clientCas, problems),
-                config.get(TlsKeys.RELOAD_INTERVAL_MS));
+                config.get(TlsKeys.RELOAD_INTERVAL_MS),
+                bootstrap,
+                Set.copyOf(administrators));
     }
 
     public CertificateNames certificateNames() {
@@ -63,23 +75,75 @@ public record SecuritySettings(
     }
 
     /**
-     * Loads the PEM files as the start of a broker does. Skips the listeners with a file that cannot be read.
+     * Loads all that a login needs, as a running broker does. Blocks for some seconds if an identity provider does not
+     * respond.
      *
-     * @return the files that cannot be read
-     * @throws IOException if the broker would not start with the others
+     * @return warnings, which include all that could not be read and so was not checked
+     * @throws IOException if a file or URL has content that the broker cannot use
      */
-    public Set<Path> checkTlsFiles(InstantSource clock) throws IOException {
+    public List<String> checkSources(InstantSource clock) throws IOException {
         Set<Path> unreadable = new TreeSet<>();
-        for (var listener : listeners.entrySet()) {
-            ListenerSecuritySettings.Tls tls = listener.getValue().tls();
+        List<LoginFault> faults = new ArrayList<>();
+        for (var entry : listeners.entrySet()) {
+            String name = entry.getKey();
+            ListenerSecuritySettings listener = entry.getValue();
+            ListenerSecuritySettings.Tls tls = listener.tls();
             if (tls != null && areReadable(tls.files(), unreadable)) {
-                var _ = new ListenerTls(listener.getKey(), listener.getValue(), clock);
+                TlsStatus status =
+                        new ListenerTls(name, listener, clock).files().status();
+                listener.checkAuthorities(name, status.inUse().trusted()).ifPresent(faults::add);
             }
         }
         if (peerTls != null && areReadable(peerTls.files(), unreadable)) {
             var _ = new PeerTls(peerTls, clock);
         }
-        return unreadable;
+        if (bootstrap.isPresent() && areReadable(List.of(bootstrap.get().passwordFile()), unreadable)) {
+            bootstrap.get().check();
+        }
+        for (List<String> names : listenersByKeys().values()) {
+            checkKeys(names).ifPresent(faults::add);
+        }
+        return Stream.concat(
+                        unreadable.stream()
+                                .map(file -> file + " cannot be read, so the options that use it were not checked; run"
+                                        + " this command on the broker's machine, as its user"),
+                        faults.stream().map(LoginFault::message))
+                .toList();
+    }
+
+    private Optional<LoginFault> checkKeys(List<String> names) throws IOException {
+        String listed = String.join(", ", names);
+        try {
+            return TokenKeys.read(jwt(names.getFirst()).keys()).isEmpty()
+                    ? Optional.of(LoginFault.ofKeys(listed, TokenKeys.NO_USABLE_KEY, false))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(LoginFault.ofKeys(listed, String.valueOf(e.getMessage()), false));
+        } catch (ParseException e) {
+            throw new IOException(
+                    LoginFault.ofKeys(listed, String.valueOf(e.getMessage()), false)
+                            .message(),
+                    e);
+        }
+    }
+
+    /** The listeners that accept tokens, by the URL of their keys. */
+    Map<String, List<String>> listenersByKeys() {
+        return listeners.keySet().stream()
+                .filter(name -> listener(name).jwt() != null)
+                .collect(Collectors.groupingBy(
+                        name -> jwt(name).keys().toString(), LinkedHashMap::new, Collectors.toList()));
+    }
+
+    ListenerSecuritySettings.Jwt jwt(String listener) {
+        return Objects.requireNonNull(listener(listener).jwt(), listener);
+    }
+
+    /** Returns the faults that follow from the options alone. */
+    public List<LoginFault> loginFaults() {
+        List<LoginFault> faults = new ArrayList<>();
+        listeners.forEach((name, listener) -> listener.checkMethods(name).ifPresent(faults::add));
+        return faults;
     }
 
     private static boolean areReadable(List<Path> files, Set<Path> unreadable) {

@@ -14,6 +14,11 @@ public interface UserDirectory {
         }
 
         @Override
+        public long credentialId(String user) {
+            return 0;
+        }
+
+        @Override
         public boolean isCurrent(Principal principal) {
             return true;
         }
@@ -30,6 +35,14 @@ public interface UserDirectory {
      */
     @Nullable
     Principal verify(String user, String password) throws FailureException;
+
+    /**
+     * Returns the {@link Principal#credentialId} that {@link #verify} would give; 0 if there is no such user. Never
+     * blocks.
+     *
+     * @throws FailureException retriable, if this broker does not know the current users yet
+     */
+    long credentialId(String user) throws FailureException;
 
     /** False once the user of a password login has been deleted or has a new password. Never blocks. */
     boolean isCurrent(Principal principal);

@@ -36,6 +36,7 @@ import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.broker.security.BootstrapAdministrator;
 import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.config.ConfigKey;
@@ -321,6 +322,7 @@ public final class BrokerSettings {
 
     ControllerSettings controller(Supplier<UUID> salts, boolean hasObjectStore, FeatureRange featureLevels)
             throws IOException {
+        Optional<BootstrapAdministrator> administrator = security.bootstrap();
         return new ControllerSettings(
                 config.get(BrokerKeys.NUM_PARTITIONS),
                 config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
@@ -329,7 +331,9 @@ public final class BrokerSettings {
                 PRODUCER_ID_BLOCK,
                 groupTopicReplicationFactor() == 0,
                 hasObjectStore,
-                FirstAdministrator.read(config, salts),
+                administrator.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(administrator.get().read(salts)),
                 featureLevels,
                 config.catalog());
     }

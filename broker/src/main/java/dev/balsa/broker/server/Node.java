@@ -53,7 +53,6 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
     private static final int TICKS_PER_SECOND = 1_000 / Prober.TICK_MS;
-    private static final int MAX_WAITING_LOGINS = 256;
 
     private final BrokerSettings settings;
     private final BrokerDependencies dependencies;
@@ -96,11 +95,8 @@ public final class Node implements AutoCloseable {
         createdNanos = dependencies.clock().nanos();
         directories = new Provisioning(dependencies.files(), settings.dataDirectories(), dependencies.ids());
         BrokerPlatform platform = dependencies.platform();
-        BrokerSecurity.Dependencies threads = new BrokerSecurity.Dependencies(
-                dependencies.clock()::nanos,
-                dependencies.wallClock(),
-                platform::timer,
-                name -> platform.workers(name, 1, MAX_WAITING_LOGINS));
+        BrokerSecurity.Dependencies threads =
+                new BrokerSecurity.Dependencies(dependencies.clock()::nanos, dependencies.wallClock(), platform::timer);
         var wrongPorts = new WrongPortLog(settings.listenerAddresses(), dependencies.clock()::nanos);
         security = opened.add(
                 "security threads",

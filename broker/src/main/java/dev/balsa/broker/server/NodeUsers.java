@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.UserDirectory;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.common.error.ErrorReason;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,12 +15,22 @@ record NodeUsers(Node node) implements UserDirectory {
 
     @Override
     public @Nullable Principal verify(String user, String password) throws FailureException {
+        return loaded().access().verifyPassword(user, password);
+    }
+
+    @Override
+    public long credentialId(String name) throws FailureException {
+        ScramUser user = loaded().image().security().user(name);
+        return user == null ? 0 : user.credentials().getFirst().id();
+    }
+
+    private Broker loaded() throws FailureException {
         Broker broker = node.broker();
         if (broker == null || !broker.access().isLoaded()) {
             throw new FailureException(
                     ErrorReason.AUTHENTICATION_UNAVAILABLE, "this broker has not loaded the current users yet");
         }
-        return broker.access().verifyPassword(user, password);
+        return broker;
     }
 
     @Override

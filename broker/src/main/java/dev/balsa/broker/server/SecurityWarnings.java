@@ -1,7 +1,6 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.config.AuthenticationMethod;
-import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.config.ListenerProtocol;
@@ -9,7 +8,6 @@ import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.security.ListenerSecuritySettings;
 import dev.balsa.broker.security.SecuritySettings;
-import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,14 +27,14 @@ final class SecurityWarnings {
             found.checkListener(listener.name(), listener.address(), listener.protocol() == ListenerProtocol.KAFKA);
         }
         settings.httpListener().ifPresent(http -> found.checkListener(ListenerConfig.HTTP, http, false));
+        found.warnings.addAll(SharedNames.warnings(settings.config(), settings.security()));
+        settings.security().loginFaults().forEach(fault -> found.warnings.add("NO LOGIN: " + fault.message()));
         found.checkNode();
         return found.warnings;
     }
 
     private void checkListener(String name, Endpoint address, boolean speaksKafka) {
         ListenerSecuritySettings security = settings.security().listener(name);
-        checkOwnIssuer(name, AuthenticationMethod.CERTIFICATE, TlsKeys.CLIENT_CA, TlsKeys.PRINCIPAL_RULES);
-        checkOwnIssuer(name, AuthenticationMethod.JWT, TlsKeys.JWKS_URL, TlsKeys.JWT_PRINCIPAL_PREFIX);
         if (security.tls() != null
                 && !security.requiresCertificate()
                 && settings.config().forListener(name).get(TlsKeys.CLIENT_AUTH).equals("required")) {
@@ -72,18 +70,6 @@ final class SecurityWarnings {
         }
     }
 
-    /** Principals belong to the cluster, so an issuer that only one listener trusts needs a range of names. */
-    private void checkOwnIssuer(String name, AuthenticationMethod method, ConfigKey<?> issuer, ConfigKey<?> names) {
-        BrokerConfig config = settings.config();
-        if (settings.security().listener(name).methods().contains(method)
-                && !config.forListener(name).text(issuer).equals(config.text(issuer))
-                && !config.isSetFor(name, names)) {
-            warnings.add("SHARED NAMES: the issuer in " + ListenerKeys.prefixed(name, issuer)
-                    + " can name any user, even a super user; if it must not, set "
-                    + ListenerKeys.prefixed(name, names));
-        }
-    }
-
     private void checkNode() {
         boolean hasAcls = settings.authorization().isEnabled();
         if (settings.security().peerTls() == null && hasAcls) {
@@ -103,6 +89,12 @@ final class SecurityWarnings {
                         .allMatch(ListenerSecuritySettings::allowsAnonymous)) {
             warnings.add("NO AUTHORIZATION: every client that logs in can read, write and delete everything; set"
                     + " authorization.enable=true, without authorization.log.only");
+        }
+        if (settings.security().bootstrap().isPresent()
+                && settings.security().listeners().values().stream()
+                        .noneMatch(listener -> listener.methods().contains(AuthenticationMethod.PASSWORD))) {
+            warnings.add("NO LOGIN: bootstrap.admin.password.file is set, but no listener of this node accepts a"
+                    + " password; add password to authentication.methods");
         }
         if (settings.isFaultInjectionEnabled()) {
             warnings.add("FAULT INJECTION IS ON: anyone who can reach "

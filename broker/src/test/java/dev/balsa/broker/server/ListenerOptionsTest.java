@@ -128,6 +128,33 @@ class ListenerOptionsTest {
         assertFalse(settings(partner + rules).warnings().toString().contains("SHARED NAMES"));
     }
 
+    /** The options A. and B. are those of the listeners A and B. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            jwt.principal.prefix=                                                                     | false
+            A.jwt.issuer=other                                                                        | true
+            A.jwt.jwks.url=file:other                                                                 | true
+            A.jwt.principal.claim=email                                                               | true
+            A.jwt.issuer=other A.jwt.principal.prefix=p-                                              | false
+            A.jwt.issuer=other jwt.principal.prefix=own-                                              | true
+            A.jwt.issuer=other A.jwt.principal.prefix= jwt.principal.prefix=own-                      | true
+            A.jwt.issuer=a A.jwt.principal.prefix=p- B.jwt.issuer=b B.jwt.principal.prefix=p-b-       | true
+            A.jwt.issuer=a A.jwt.principal.prefix=p- B.jwt.issuer=a B.jwt.principal.prefix=p-         | false
+            A.ssl.ca.location=b A.ssl.principal.mapping.rules=RULE:CN=(.*)/$1/                        | true
+            A.ssl.ca.location=b A.ssl.principal.mapping.rules=RULE:CN=(.*)/p-$1/,DEFAULT              | true
+            A.ssl.ca.location=b A.ssl.principal.mapping.rules=RULE:CN=(.*)/$1@p/                      | false
+            A.ssl.ca.location=b A.ssl.principal.mapping.rules=RULE:CN=(.*)/P-$1/L B.jwt.principal.prefix=p- | true
+            """)
+    void issuersThatCanNameTheUsersOfAnotherAreReported(String options, boolean warns) throws ConfigException {
+        String warnings = settings(TLS
+                        + "listeners=A://a:1,B://a:2 listener.security.protocol.map=A:SASL_SSL,B:SASL_SSL"
+                        + " authentication.methods=certificate,jwt jwt.issuer=own jwt.audience=a jwt.jwks.url=file:k"
+                        + (" " + options).replace(" A.", " listener.name.a.").replace(" B.", " listener.name.b."))
+                .warnings()
+                .toString();
+        assertEquals(warns, warnings.contains("SHARED NAMES"), warnings);
+    }
+
     @Test
     void aVariableSetsAnOptionOfOneListener() throws ConfigException {
         BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS)

@@ -23,7 +23,8 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "check-config",
-        description = "Validates a configuration and its TLS files, and shows every option with its value and source.",
+        description =
+                "Validates a configuration and the files and keys that logins need, and shows every option with its value and source.",
         footer = {"", "Example:", "  balsa server check-config --config conf/broker-1.properties"})
 final class CheckConfigCommand implements Callable<Integer> {
     @Mixin
@@ -56,7 +57,7 @@ final class CheckConfigCommand implements Callable<Integer> {
             try {
                 BrokerSettings settings = BrokerSettings.of(config);
                 settings.warnings().forEach(warning -> terminal.progress("warning: " + warning));
-                checkTlsFiles(settings.security());
+                checkSources(settings.security());
             } catch (ConfigException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE, String.join("; ", e.problems()), "correcting these options in the file");
@@ -66,13 +67,11 @@ final class CheckConfigCommand implements Callable<Integer> {
     }
 
     /** Missing files are no error, because a configuration is often checked before it is copied to its broker. */
-    private void checkTlsFiles(SecuritySettings security) {
+    private void checkSources(SecuritySettings security) {
         try {
-            security.checkTlsFiles(InstantSource.system())
-                    .forEach(file -> terminal.progress("warning: " + file + " cannot be read, so the TLS files of its"
-                            + " listeners were not checked; run this command on the broker's machine, as its user"));
+            security.checkSources(InstantSource.system()).forEach(warning -> terminal.progress("warning: " + warning));
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "replacing that file");
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "correcting that file or URL");
         }
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +70,60 @@ class CheckConfigTest {
             """.formatted(directory));
         String override = option + "=" + directory.resolve(file);
 
+        assertChecked(config, override, exitCode, message);
+    }
+
+    /** FILE stands for a file with the given content. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            jwt.jwks.url=file:FILE                 |                                    | 0 | it cannot be read
+            jwt.jwks.url=https://127.0.0.1:1/keys  |                                    | 0 | it cannot be read
+            jwt.jwks.url=file:FILE                 | ''                                 | 2 | no JSON Web Key Set
+            jwt.jwks.url=file:FILE                 | {"issuer":"a"}                     | 2 | no JSON Web Key Set
+            jwt.jwks.url=file:FILE                 | {"keys":[]}                        | 0 | no RSA or ECDSA key
+            jwt.jwks.url=file:FILE                 | {"keys":[{"kty":"oct","k":"AQ"}]}  | 0 | no RSA or ECDSA key
+            jwt.jwks.url=file:FILE | {"keys":[{"kty":"RSA","use":"enc","n":"AQ","e":"AQ"}]} | 0 | no RSA or ECDSA key
+            bootstrap.admin.password.file=FILE     |                                    | 0 | given cannot be read
+            bootstrap.admin.password.file=FILE     | ''                                 | 2 | a password must have
+            bootstrap.admin.password.file=FILE     | s3cret                             | 0 | accepts a password
+            ssl.principal.mapping.rules=RULE:.*//  |                                    | 2 | no certificate a name
+            ssl.ca.location=DIRECTORY/broker.pem   |                                    | 0 | holds no CA
+            authentication.methods=certificate     |                                    | 0 | no client can log in
+            """)
+    void allThatALoginNeedsIsChecked(
+            String override, @Nullable String content, int exitCode, String message, @TempDir Path directory)
+            throws IOException {
+        CertificateAuthority.openOrCreate(directory)
+                .issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
+        Path file = directory.resolve("given");
+        if (content != null) {
+            Files.writeString(file, content);
+        }
+        Files.writeString(directory.resolve("keys"), "{\"keys\":[{\"kty\":\"RSA\",\"n\":\"AQ\",\"e\":\"AQ\"}]}");
+        Path config = Files.writeString(directory.resolve("broker.properties"), """
+            node.id=1
+            controller.quorum.voters=1@127.0.0.1:9192
+            log.dirs=%1$s/data
+            ssl.certificate.location=%1$s/broker.pem
+            ssl.key.location=%1$s/broker.key
+            ssl.ca.location=%1$s/ca.pem
+            peer.ssl.ca.location=%1$s/ca.pem
+            peer.ssl.allowed.names=broker
+            http.listener=127.0.0.1:9292
+            http.ssl.enable=false
+            authentication.methods=certificate,jwt
+            jwt.issuer=a
+            jwt.audience=b
+            jwt.jwks.url=file:%1$s/keys
+            """.formatted(directory));
+        assertChecked(
+                config,
+                override.replace("FILE", file.toString()).replace("DIRECTORY", directory.toString()),
+                exitCode,
+                message);
+    }
+
+    private static void assertChecked(Path config, String override, int exitCode, String message) {
         var err = new StringWriter();
         assertEquals(
                 exitCode,

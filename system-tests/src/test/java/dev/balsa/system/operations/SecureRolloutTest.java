@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class SecureRolloutTest {
     private static final long SEND_INTERVAL_MS = 10;
+    private static final String READ = "balsa consume orders --from earliest --until-end";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -41,11 +42,8 @@ class SecureRolloutTest {
 
     @Test
     void noSendFailsAndNoRecordIsLost() throws Exception {
-        try (var site = new RunbookSite(directory, Duration.ofMinutes(5), "docs/guides/secure-a-running-cluster.md")) {
-            site.run("for sample in ?/opt/balsa/conf/*; do echo journal.file.bytes=4MiB >> $sample; done");
-            assertFalse(site.run(site.runbook("Install three nodes")).contains("partly secured"));
-            site.run("balsa topic create orders --partitions 3\n" + site.runbook("Issue certificates"));
-
+        try (var site = newSite()) {
+            install(site);
             try (var _ = new Load(site, "old", 9092, Map.of())) {
                 step(site, "Accept TLS between brokers", "[1, 2, 3], one at a time, with peer.ssl.mode=prefer");
                 step(site, "Use TLS between brokers", "[1, 2, 3], one at a time, with peer.ssl.mode=require");
@@ -66,13 +64,56 @@ class SecureRolloutTest {
 
             String logged = site.run("grep -h would-deny ?/server.log");
             assertTrue(logged.contains("User:ANONYMOUS") && !logged.contains("User:shop"), logged);
-            String read = "balsa consume orders --from earliest --until-end";
-            assertIterableEquals(
-                    new TreeSet<>(sent.keySet()),
-                    site.run(read).lines().sorted().toList());
-            String denial = site.run(read + " --user shop --password-file shop.password 2>&1 || true");
+            assertAllStored(site);
+            String denial = site.run(READ + " --user shop --password-file shop.password 2>&1 || true");
             assertTrue(denial.contains("TOPIC_AUTHORIZATION_FAILED"), denial);
         }
+    }
+
+    @Test
+    void goingBackFailsNoSendAndLosesNoRecord() throws Exception {
+        try (var site = newSite()) {
+            install(site);
+            secureAtOnce(site);
+            try (var _ = new Load(site, "new", 9093, credentials())) {
+                step(site, "Reopen the old listeners", "on the listeners GRPC, KAFKA, HTTP;");
+            }
+            try (var _ = new Load(site, "old", 9092, Map.of())) {
+                step(site, "Remove the secure listeners", "[1, 2, 3], one at a time, with peer.ssl.mode=require");
+                assertFalse(step(site, "Turn off TLS between brokers", "").contains("partly secured"));
+            }
+            assertAllStored(site);
+        }
+    }
+
+    private RunbookSite newSite() throws IOException {
+        return new RunbookSite(directory, Duration.ofMinutes(5), "docs/guides/secure-a-running-cluster.md");
+    }
+
+    private static void install(RunbookSite site) throws Exception {
+        site.run("for sample in ?/opt/balsa/conf/*; do echo journal.file.bytes=4MiB >> $sample; done");
+        assertFalse(site.run(site.runbook("Install three nodes")).contains("partly secured"));
+        site.run("balsa topic create orders --partitions 3\n" + site.runbook("Issue certificates"));
+    }
+
+    /** Applies the options of all five steps while the brokers are stopped. */
+    private static void secureAtOnce(RunbookSite site) throws Exception {
+        site.run("for host in host1 host2 host3; do ssh $host systemctl stop balsa; done");
+        site.run("systemctl() { :; }; balsa() { :; }\n"
+                + site.runbook("Restart one node at a time")
+                + site.runbook("Accept TLS between brokers")
+                + site.runbook("Use TLS between brokers")
+                + site.runbook("Add secure listeners")
+                + site.runbook("Close the old listeners")
+                + site.runbook("Enforce the ACLs"));
+        site.run("for host in host1 host2 host3; do ssh $host systemctl start balsa; done");
+        site.run(site.runbook("Create users and ACLs")
+                .replace("balsa user set", "until balsa cluster health; do sleep 1; done; balsa user set"));
+    }
+
+    private void assertAllStored(RunbookSite site) throws Exception {
+        assertIterableEquals(
+                new TreeSet<>(sent.keySet()), site.run(READ).lines().sorted().toList());
     }
 
     /** Returns the last output of the health command. */

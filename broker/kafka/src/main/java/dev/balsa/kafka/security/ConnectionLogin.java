@@ -137,8 +137,7 @@ public final class ConnectionLogin {
         Map<String, Supplier<SaslExchange>> mechanisms = new TreeMap<>();
         mechanisms.put(PLAIN, () -> HeaderExchange.plain(newSession()));
         for (ScramMechanism scram : ScramMechanism.values()) {
-            mechanisms.put(
-                    scram.saslName(), () -> new ScramExchange(scram, users, authenticator.throttle(), connection));
+            mechanisms.put(scram.saslName(), () -> new ScramExchange(scram, users, newSession(), connection));
         }
         mechanisms.put(OAUTHBEARER, () -> HeaderExchange.bearer(newSession()));
         mechanisms.keySet().retainAll(authenticator.saslMechanisms());

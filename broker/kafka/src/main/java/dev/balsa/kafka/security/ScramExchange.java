@@ -3,7 +3,7 @@ package dev.balsa.kafka.security;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.security.LoginThrottle;
+import dev.balsa.broker.security.LoginSession;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
 final class ScramExchange implements SaslExchange {
     private final ScramMechanism mechanism;
     private final AccessControl users;
-    private final LoginThrottle throttle;
+    private final LoginSession session;
     private final RequestContext client;
     private final SaslServer server;
     private String user = "";
     private @Nullable ScramCredential credential;
     private @Nullable FailureException lookupFailure;
 
-    ScramExchange(ScramMechanism mechanism, AccessControl users, LoginThrottle throttle, RequestContext client) {
+    ScramExchange(ScramMechanism mechanism, AccessControl users, LoginSession session, RequestContext client) {
         this.mechanism = mechanism;
         this.users = users;
-        this.throttle = throttle;
+        this.session = session;
         this.client = client;
         try {
             server = new ScramSaslServer(
@@ -63,7 +63,6 @@ final class ScramExchange implements SaslExchange {
 
     private void supply(ScramCredentialCallback request) {
         try {
-            throttle.check(client.clientHost(), user);
             ScramCredential found = users.credential(user, mechanism);
             credential = found;
             if (found != null) {
@@ -77,8 +76,20 @@ final class ScramExchange implements SaslExchange {
 
     @Override
     public CompletableFuture<Step> evaluate(byte[] token) throws FailureException {
-        // Also before the proof, or a client could open many exchanges first and then guess on each.
-        throttle.check(client.clientHost(), user);
+        if (credential != null) {
+            return session.checkProof(user, client::isConnected, () -> step(token));
+        }
+        try {
+            return CompletableFuture.completedFuture(step(token));
+        } catch (FailureException e) {
+            if (!e.failure().reason().isRetriable()) {
+                session.auditFailure(user, e.failure().message());
+            }
+            throw e;
+        }
+    }
+
+    private Step step(byte[] token) throws FailureException {
         byte[] challenge;
         try {
             challenge = server.evaluateResponse(token);
@@ -87,17 +98,15 @@ final class ScramExchange implements SaslExchange {
         }
         Principal login =
                 server.isComplete() ? Objects.requireNonNull(credential).principal(user) : null;
-        return CompletableFuture.completedFuture(new Step(challenge, login));
+        return new Step(challenge, login);
     }
 
-    private FailureException rejected(Exception cause) {
+    private static FailureException rejected(Exception cause) {
         // The library has no exception type for this, and checks the nonce before the password.
         boolean hasWrongNonce = String.valueOf(cause.getMessage()).startsWith("Invalid client nonce");
         String message = hasWrongNonce
                 ? "the client's SCRAM nonce is wrong, as that of librdkafka before 2.6.1 always is; upgrade the client, or use the mechanism PLAIN"
                 : "the user name or password is wrong";
-        throttle.recordFailure(client.clientHost(), user);
-        users.audit().loginFailed(user, client.clientHost(), client.listener(), message);
         return new FailureException(ErrorReason.CREDENTIALS_INVALID, message);
     }
 }

@@ -29,9 +29,7 @@ public record ScramCredential(
      * @throws FailureException {@code INVALID_REQUEST} if the password is empty or too long
      */
     public static List<ScramCredential> ofPassword(String password, Supplier<UUID> salts) throws FailureException {
-        if (password.isEmpty() || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
-            throw Names.invalid("a password must have 1 to " + MAX_PASSWORD_BYTES + " bytes");
-        }
+        checkPassword(password);
         List<ScramCredential> credentials = new ArrayList<>();
         for (ScramMechanism mechanism : ScramMechanism.values()) {
             byte[] salt = salts.get().toString().getBytes(StandardCharsets.US_ASCII);
@@ -39,6 +37,13 @@ public record ScramCredential(
                     mechanism, salt, DEFAULT_ITERATIONS, mechanism.saltedPassword(password, salt, DEFAULT_ITERATIONS)));
         }
         return credentials;
+    }
+
+    /** @throws FailureException {@code INVALID_REQUEST} if the password is empty or too long */
+    public static void checkPassword(String password) throws FailureException {
+        if (password.isEmpty() || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
+            throw Names.invalid("a password must have 1 to " + MAX_PASSWORD_BYTES + " bytes");
+        }
     }
 
     /**
