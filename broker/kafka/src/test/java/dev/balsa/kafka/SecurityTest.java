@@ -323,10 +323,11 @@ class SecurityTest {
     /** Returns an empty string if the login succeeds. */
     private static String loginError(String mechanism, String user, String password) throws Exception {
         SaslClient sasl = mechanism.equals("PLAIN")
-                ? Sasl.createSaslClient(new String[] {mechanism}, null, "kafka", "", Map.of(), answers(user, password))
+                ? Sasl.createSaslClient(
+                        new String[] {mechanism}, null, "kafka", "", Map.of(), credentials(user, password))
                 : new ScramSaslClient(
                         org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(mechanism),
-                        answers(user, password));
+                        credentials(user, password));
         try (RawClient client = connect(1)) {
             var response =
                     login(client, mechanism, new String(sasl.evaluateChallenge(new byte[0]), StandardCharsets.UTF_8));
@@ -340,7 +341,7 @@ class SecurityTest {
         }
     }
 
-    private static CallbackHandler answers(String user, String password) {
+    private static CallbackHandler credentials(String user, String password) {
         return callbacks -> {
             for (Callback callback : callbacks) {
                 if (callback instanceof NameCallback name) {
