@@ -154,7 +154,7 @@ public final class BrokerSecurity implements AutoCloseable {
         }
     }
 
-    /** Returns the verifier of each listener that accepts tokens. Each URL has a thread, since any of them may hang. */
+    /** Returns the verifier of each listener that accepts tokens. Each URL has a thread, since it may hang. */
     private Map<String, TokenVerifier> followTokenKeys(Dependencies dependencies) {
         Map<String, TokenVerifier> verifiers = new LinkedHashMap<>();
         for (List<String> names : settings.listenersByKeys().values()) {
@@ -224,7 +224,7 @@ public final class BrokerSecurity implements AutoCloseable {
         return files.stream().map(TlsFiles::status).toList();
     }
 
-    /** Reads the TLS files and the bootstrap password ahead of their schedule. Never blocks, and queues at most one task. */
+    /** Reads the TLS files and the bootstrap password early. Never blocks, and queues at most one task. */
     public CompletableFuture<Void> reloadSoon() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         CompletableFuture<Void> queued = queuedReload.compareAndExchange(null, done);

@@ -60,8 +60,8 @@ public final class LoginSession {
     }
 
     /**
-     * Checks the SCRAM proof of an existing user on another thread, once the limit on failed logins allows it. A failure
-     * is counted and audited.
+     * Checks the SCRAM proof of an existing user on another thread, once the limit on failed logins allows it.
+     * A failure is counted and audited.
      *
      * @param isConnected thread-safe; the proof of a client that has left is not checked
      * @return fails with a {@link FailureException}, which is retriable if the proof was not checked

@@ -249,7 +249,7 @@ public final class Logins implements LimitSource {
                 : null;
     }
 
-    /** Checks a token or certificate. They cannot be guessed, so a failure limits only the repetition of the same one. */
+    /** Checks a token or certificate. They cannot be guessed, so a failure limits only its own repetition. */
     <T> T verifySigned(Client client, Object credential, Futures.Computation<T> check) throws FailureException {
         signatures.check(client.host(), credential);
         return recordingFailure(signatures, client, credential, check);
