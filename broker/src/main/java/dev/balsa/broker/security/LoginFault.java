@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.common.net.Urls;
 /**
  * Something that keeps clients from logging in, now or after the next restart.
  *
@@ -8,6 +9,11 @@ package dev.balsa.broker.security;
  * @param message the cause and the remedy
  */
 public record LoginFault(String kind, boolean isError, String message) {
+    /** The message reaches every client that may read health, and a cause may quote a URL with a secret. */
+    public LoginFault {
+        message = Urls.redact(message);
+    }
+
     /** A listener's options or files let no client use one of its methods. */
     public static LoginFault impossible(String message) {
         return new LoginFault("LOGIN_IMPOSSIBLE", false, message);

@@ -113,7 +113,7 @@ public final class SecurityRules {
     private static void checkUnknown(String name, List<String> set, Collection<String> known) {
         String normal = normalize(name);
         Optional<String> meant =
-                prefixed(normal).filter(_ -> !FAMILY.matcher(normal).matches());
+                prefixed(normal).filter(unused -> !FAMILY.matcher(normal).matches());
         if (meant.isPresent() && set.contains(meant.get())) {
             // The client has its own value, so this one is for a plug-in.
             return;

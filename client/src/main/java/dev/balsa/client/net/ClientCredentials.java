@@ -48,7 +48,7 @@ final class ClientCredentials {
         boolean hasToken = options.has(TOKEN_FILE) || options.has(TOKEN_ENDPOINT_URL);
         isToken = mechanism.isEmpty() ? hasToken : mechanism.equals("OAUTHBEARER");
         if (isToken) {
-            var _ = tokenFile(options);
+            var unused = tokenFile(options);
         } else if (hasToken) {
             throw new ConfigException("a token conflicts with the mechanism " + mechanism
                     + "; remove the token, or set sasl.mechanism=OAUTHBEARER without a user name and password");
@@ -66,7 +66,7 @@ final class ClientCredentials {
         if (named.size() > 1) {
             throw new ConfigException("options " + MECHANISM + " and " + MECHANISMS + " conflict; set only one");
         }
-        String chosen = named.isEmpty() ? jaas.mechanism() : named.getFirst();
+        String chosen = named.isEmpty() ? jaas.mechanism() : named.get(0);
         if (!jaas.allows(chosen)) {
             throw new ConfigException("the login module in " + JAAS_CONFIG + " conflicts with the mechanism " + chosen
                     + "; use PlainLoginModule with PLAIN, or OAuthBearerLoginModule with OAUTHBEARER");

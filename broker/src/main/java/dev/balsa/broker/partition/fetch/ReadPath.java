@@ -550,7 +550,7 @@ public final class ReadPath {
 
     /** Returns empty if the read must be repeated, because too many others have not been charged yet. */
     private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
-        if (!coldReads.regularReads().hasRoom(clock.nanos())) {
+        if (!coldReads.regularReads().awaitRoom(clock.nanos())) {
             return Optional.empty();
         }
         StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes));

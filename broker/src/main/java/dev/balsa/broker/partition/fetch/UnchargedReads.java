@@ -12,14 +12,25 @@ public final class UnchargedReads {
     /** A replica that stops never takes its reads. */
     private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    private static final int MAX_WAITS = 4;
+    private static final long WAIT_MS = 5;
+
     private long bytes;
     private long addedNanos;
 
     UnchargedReads() {}
 
-    synchronized boolean hasRoom(long nowNanos) {
+    /** Blocks briefly, since the loop usually makes room at once, and thousands of repeated reads would delay it. */
+    synchronized boolean awaitRoom(long nowNanos) {
         if (nowNanos - addedNanos >= EXPIRY_NANOS) {
             bytes = 0;
+        }
+        try {
+            for (int i = 0; i < MAX_WAITS && bytes >= MAX_BYTES; i++) {
+                wait(WAIT_MS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
         return bytes < MAX_BYTES;
     }
@@ -31,5 +42,6 @@ public final class UnchargedReads {
 
     synchronized void remove(long less) {
         bytes = Math.max(0, bytes - less);
+        notifyAll();
     }
 }
