@@ -163,7 +163,10 @@ class Link:
             timeout = self._attempt_timeouts[kind].seconds(call.started) * (2 if kind is ReceiveRequest else 1)
             if call.repeatable and kind is not Empty and now >= call.started + call.wait + timeout + uploading:
                 # One call stays open, so that a late response can raise the timeout.
-                if not any(each.is_stuck and type(each.request) is kind for each in self.calls()):
+                if kind is ReceiveRequest:
+                    # It would lock records that no handler gets, so its timeout doubles without a measurement.
+                    self._attempt_timeouts[kind].responded(timeout / 2, now)
+                elif not any(each.is_stuck and type(each.request) is kind for each in self.calls()):
                     call.release = None
                 call.is_stuck = True
                 call.abandon("the broker behind that address does not respond")

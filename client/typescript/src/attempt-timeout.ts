@@ -8,16 +8,17 @@ const HALF_LIFE_MS = 10_000;
 export class AttemptTimeout {
   /** Whether an abandoned call is still open, so that its response can show the delay. */
   isMeasuring = false;
-  readonly #factor: number;
+  /** The records of an abandoned receive may stay locked, so it gets twice the time. */
+  readonly isReceive: boolean;
   #peak = { ms: 0, at: 0 };
 
-  constructor(factor: number) {
-    this.#factor = factor;
+  constructor(isReceive: boolean) {
+    this.isReceive = isReceive;
   }
 
   /** Returns the time, beyond its wait, that a call gets if it started then. */
   ms(startedAt: number): number {
-    return this.#factor * Math.max(MIN_MS, this.#decayedMs(startedAt));
+    return (this.isReceive ? 2 : 1) * Math.max(MIN_MS, this.#decayedMs(startedAt));
   }
 
   /** `delayMs` is the time that a call took beyond its wait. */

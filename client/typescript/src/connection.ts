@@ -266,7 +266,9 @@ export class Connection {
     const message = `The broker behind ${this.#endpoint} does not respond`;
     const error = new BalsaError('NETWORK', message, { definitelyNotWritten: false });
     attempt.onStuck();
-    if (attempt.timeout.isMeasuring) return this.#abandon(call, error);
+    // An open receive would lock records that no handler gets, so its timeout doubles without a measurement.
+    if (attempt.timeout.isReceive) attempt.timeout.responded(attempt.timeout.ms(call.sentAt) / 2, time);
+    if (attempt.timeout.isMeasuring || attempt.timeout.isReceive) return this.#abandon(call, error);
     this.#end(call, error);
     this.#calls.add(call);
     call.overdueAt = Infinity;

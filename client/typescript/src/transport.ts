@@ -183,7 +183,7 @@ export class Transport {
 
   #attempt(method: string) {
     // The records of an abandoned receive stay locked, so it gets twice the time.
-    const timeout = this.#attemptTimeouts.get(method) ?? new AttemptTimeout(method === 'Receive' ? 2 : 1);
+    const timeout = this.#attemptTimeouts.get(method) ?? new AttemptTimeout(method === 'Receive');
     this.#attemptTimeouts.set(method, timeout);
     return { timeout, onStuck: () => this.foundNoLeader() };
   }

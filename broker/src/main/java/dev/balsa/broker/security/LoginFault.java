@@ -1,6 +1,7 @@
 package dev.balsa.broker.security;
 
 import dev.balsa.common.net.Urls;
+
 /**
  * Something that keeps clients from logging in, now or after the next restart.
  *

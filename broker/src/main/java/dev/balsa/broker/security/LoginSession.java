@@ -1,25 +1,32 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logins of one connection. It remembers its latest header, so that guesses on other connections do not throttle
- * it. It remembers no earlier ones, since a client that shares the connection through a proxy could test any number of
- * guesses against them. Thread-safe.
+ * The logins of one connection. It remembers its recent headers, so that guesses on other connections do not throttle
+ * it. A header that is not known to be valid makes it forget them, since a client that shares the connection through a proxy could otherwise test
+ * any number of guesses against them. Thread-safe.
  */
 public final class LoginSession {
-    private record Latest(Fingerprint header, long keysVersion, CompletableFuture<Principal> login) {}
+    private record Recent(long keysVersion, CompletableFuture<Principal> login) {}
+
+    /** Further users of a connection are served from the broker's cache. */
+    private static final int MAX_HEADERS = 32;
 
     private final Authenticator authenticator;
     private final Logins logins;
     private final Authenticator.Client client;
     private @Nullable CompletableFuture<Principal> withoutHeader;
-    private @Nullable Latest latest;
+    private LruMap<Fingerprint, Recent> recent = new LruMap<>(MAX_HEADERS);
+    private volatile boolean hasLoggedIn;
     private boolean isCertificateValid;
 
     LoginSession(Authenticator authenticator, Logins logins, Authenticator.Client client) {
@@ -50,13 +57,34 @@ public final class LoginSession {
         }
         Fingerprint header = logins.fingerprint(authorization);
         long keysVersion = authenticator.keysVersion();
-        if (latest == null
-                || !latest.header().equals(header)
-                || latest.keysVersion() != keysVersion
-                || isStale(latest.login())) {
-            latest = new Latest(header, keysVersion, authenticator.authenticate(client, authorization));
+        Recent known = recent.get(header);
+        if (known == null || known.keysVersion() != keysVersion || isStale(known.login())) {
+            known = new Recent(keysVersion, logIn(authorization));
+            if (!known.login().isCompletedExceptionally()) {
+                recent.put(header, known);
+            }
         }
-        return latest.login();
+        return known.login();
+    }
+
+    private CompletableFuture<Principal> logIn(String authorization) {
+        CompletableFuture<Principal> login = authenticator.authenticate(client, authorization);
+        if (login.state() != Future.State.SUCCESS) {
+            recent = new LruMap<>(MAX_HEADERS);
+        }
+        return login.handle((principal, thrown) -> {
+                    if (thrown == null) {
+                        hasLoggedIn = true;
+                        return CompletableFuture.completedFuture(principal);
+                    }
+                    Failure failure = Futures.failure(thrown);
+                    // Established clients behind a proxy must outlast the guesses of another, so they get to retry.
+                    return Futures.<Principal>failed(
+                            hasLoggedIn && failure.reason() == ErrorReason.TOO_MANY_FAILED_LOGINS
+                                    ? Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, failure.message())
+                                    : failure);
+                })
+                .thenCompose(result -> result);
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits failures per host and subject, such as a user, and more loosely per host. The limit of a host applies only to
@@ -35,10 +36,18 @@ final class LoginThrottle {
 
     private final LruMap<String, Long> hosts;
 
+    private final LruMap<String, Long> limitingHosts;
+
     LoginThrottle(LongSupplier nanos, int maxKeys) {
+        this(nanos, maxKeys, null);
+    }
+
+    /** @param model if not null, the subjects of this throttle are limited by the failures of their host in that one */
+    LoginThrottle(LongSupplier nanos, int maxKeys, @Nullable LoginThrottle model) {
         this.nanos = nanos;
         subjects = new LruMap<>(maxKeys);
         hosts = new LruMap<>(maxKeys);
+        limitingHosts = model == null ? hosts : model.hosts;
     }
 
     /**
@@ -76,7 +85,7 @@ final class LoginThrottle {
         long debtNanos = debtNanos(subjects, new Key(host, subject));
         return debtNanos <= -RECENT_NANOS
                 ? 0
-                : Math.max(PER_SUBJECT.waitNanos(debtNanos), PER_HOST.waitNanos(debtNanos(hosts, host)));
+                : Math.max(PER_SUBJECT.waitNanos(debtNanos), PER_HOST.waitNanos(debtNanos(limitingHosts, host)));
     }
 
     /** Negative once all failures are forgiven. */

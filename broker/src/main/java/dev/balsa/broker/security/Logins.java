@@ -73,7 +73,9 @@ public final class Logins implements LimitSource {
         passwordQueue = new LoginQueue(workers.passwords(), nanos);
         tokenQueue = new LoginQueue(workers.tokens(), nanos);
         knownUsers = new Failures(new LoginThrottle(nanos, MAX_ENTRIES), new LruMap<>(MAX_ENTRIES));
-        unknownUsers = new Failures(new LoginThrottle(nanos, MAX_ENTRIES), new LruMap<>(MAX_ENTRIES));
+        // Invented names fail like real ones, since another error would tell which exist.
+        unknownUsers =
+                new Failures(new LoginThrottle(nanos, MAX_ENTRIES, knownUsers.throttle()), new LruMap<>(MAX_ENTRIES));
         proofs = new LoginThrottle(nanos, MAX_ENTRIES);
         signatures = new LoginThrottle(nanos, MAX_ENTRIES);
         auditEvents = new LoginThrottle(nanos, MAX_ENTRIES);

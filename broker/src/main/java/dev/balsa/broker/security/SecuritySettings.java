@@ -75,13 +75,19 @@ public record SecuritySettings(
     }
 
     /**
+     * The result of {@link #checkSources}.
+     *
+     * @param isComplete false if a file or URL could not be read; a warning then names it
+     */
+    public record SourceCheck(List<String> warnings, boolean isComplete) {}
+
+    /**
      * Loads all that a login needs, as a running broker does. Blocks for some seconds if an identity provider does not
      * respond.
      *
-     * @return warnings, which include all that could not be read and so was not checked
      * @throws IOException if a file or URL has content that the broker cannot use
      */
-    public List<String> checkSources(InstantSource clock) throws IOException {
+    public SourceCheck checkSources(InstantSource clock) throws IOException {
         Set<Path> unreadable = new TreeSet<>();
         List<LoginFault> faults = new ArrayList<>();
         for (var entry : listeners.entrySet()) {
@@ -100,25 +106,30 @@ public record SecuritySettings(
         if (bootstrap.isPresent() && areReadable(List.of(bootstrap.get().passwordFile()), unreadable)) {
             bootstrap.get().check();
         }
+        boolean isComplete = unreadable.isEmpty();
         for (List<String> names : listenersByKeys().values()) {
-            checkKeys(names).ifPresent(faults::add);
+            isComplete &= checkKeys(names, faults);
         }
-        return Stream.concat(
+        List<String> warnings = Stream.concat(
                         unreadable.stream()
                                 .map(file -> file + " cannot be read, so the options that use it were not checked; run"
                                         + " this command on the broker's machine, as its user"),
                         faults.stream().map(LoginFault::message))
                 .toList();
+        return new SourceCheck(warnings, isComplete);
     }
 
-    private Optional<LoginFault> checkKeys(List<String> names) throws IOException {
+    /** Returns whether the keys could be read. */
+    private boolean checkKeys(List<String> names, List<LoginFault> faults) throws IOException {
         String listed = String.join(", ", names);
         try {
-            return TokenKeys.read(jwt(names.getFirst()).keys()).isEmpty()
-                    ? Optional.of(LoginFault.ofKeys(listed, TokenKeys.NO_USABLE_KEY, false))
-                    : Optional.empty();
+            if (TokenKeys.read(jwt(names.getFirst()).keys()).isEmpty()) {
+                faults.add(LoginFault.ofKeys(listed, TokenKeys.NO_USABLE_KEY, false));
+            }
+            return true;
         } catch (IOException e) {
-            return Optional.of(LoginFault.ofKeys(listed, String.valueOf(e.getMessage()), false));
+            faults.add(LoginFault.ofKeys(listed, String.valueOf(e.getMessage()), false));
+            return false;
         } catch (ParseException e) {
             throw new IOException(
                     LoginFault.ofKeys(listed, String.valueOf(e.getMessage()), false)

@@ -136,7 +136,22 @@ class AuthenticatorTest implements UserDirectory {
         for (int i = 0; i < 10; i++) {
             assertFalse(proxy.authenticate(basic("alice", "guess-" + i)).isDone());
         }
-        assertEquals("TOO_MANY_FAILED_LOGINS", outcome(proxy.authenticate(basic("alice", password))));
+        // Right and wrong passwords get the same error, which an established client retries.
+        assertEquals("AUTHENTICATION_UNAVAILABLE", outcome(proxy.authenticate(basic("alice", password))));
+        assertEquals("AUTHENTICATION_UNAVAILABLE", outcome(proxy.authenticate(basic("alice", "guess"))));
+    }
+
+    @Test
+    void guessesOnAnotherConnectionSpareTheUsersOfAProxy() {
+        LoginSession proxy = session(HOST);
+        Runnable takeTurns = () -> List.of("alice", "bob")
+                .forEach(user -> assertEquals("User:" + user, outcome(proxy.authenticate(basic(user, password)))));
+        takeTurns.run();
+        takeTurns.run();
+        IntStream.range(0, 20).forEach(i -> login(basic("alice", "guess-" + i)));
+
+        assertEquals("TOO_MANY_FAILED_LOGINS", login(basic("alice", password)));
+        takeTurns.run();
     }
 
     @Test
@@ -189,6 +204,10 @@ class AuthenticatorTest implements UserDirectory {
         assertEquals("CREDENTIALS_INVALID", login(basic("alice", "typo")));
         assertEquals(101, hashed.size());
         assertEquals("User:alice", login(basic("alice", password)));
+        for (String name : List.of("bob", "absent")) {
+            assertEquals("CREDENTIALS_INVALID", login(basic(name, "first")));
+            assertEquals("CREDENTIALS_INVALID", login(basic(name, "second")), "the error must not reveal " + name);
+        }
     }
 
     @ParameterizedTest

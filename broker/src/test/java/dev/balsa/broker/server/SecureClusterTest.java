@@ -31,6 +31,7 @@ import dev.balsa.common.tls.Pem;
 import dev.balsa.common.tls.TlsIdentity;
 import dev.balsa.common.tls.Trust;
 import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamResponse;
@@ -301,8 +302,10 @@ class SecureClusterTest {
                 // On a busy machine the broker may close the connection before the handshake ends.
                 await().atMost(WAIT).untilAsserted(() -> {
                     ManagedChannel second = channel(endpoint, tls());
-                    StatusRuntimeException error =
-                            assertThrows(StatusRuntimeException.class, () -> getMetadata(second));
+                    StatusRuntimeException error = assertThrows(
+                            StatusRuntimeException.class,
+                            () -> ProduceServiceGrpc.newBlockingStub(second)
+                                    .initProducer(InitProducerRequest.getDefaultInstance()));
                     second.shutdownNow();
                     assertTrue(String.valueOf(error.getMessage()).contains("raise max.connections"), error::toString);
                 });

@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "check-config",
@@ -32,6 +33,12 @@ final class CheckConfigCommand implements Callable<Integer> {
 
     @Mixin
     private ServerConfiguration configuration = new ServerConfiguration();
+
+    @Option(
+            names = "--skip-unreadable",
+            description =
+                    "Only warns of the files and URLs that cannot be read, as on another machine than the broker's.")
+    private boolean skipsUnreadable;
 
     private record Row(String name, String value, String source, String allowed, String description) {}
 
@@ -66,10 +73,16 @@ final class CheckConfigCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /** Missing files are no error, because a configuration is often checked before it is copied to its broker. */
     private void checkSources(SecuritySettings security) {
         try {
-            security.checkSources(InstantSource.system()).forEach(warning -> terminal.progress("warning: " + warning));
+            SecuritySettings.SourceCheck check = security.checkSources(InstantSource.system());
+            check.warnings().forEach(warning -> terminal.progress("warning: " + warning));
+            if (!check.isComplete() && !skipsUnreadable) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "a file or URL that logins need could not be read, so it was not checked",
+                        "correcting it, or --skip-unreadable if only the broker's machine can read it");
+            }
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "correcting that file or URL");
         }

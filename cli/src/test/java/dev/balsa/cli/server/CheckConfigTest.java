@@ -47,7 +47,7 @@ class CheckConfigTest {
         "ssl.key.location, other.key, 2, does not belong to the certificate",
         "peer.ssl.key.location, other.key, 2, does not belong to the certificate",
         "peer.ssl.ca.location, foreign/ca.pem, 2, other brokers would reject this one",
-        "ssl.key.location, absent.key, 0, absent.key cannot be read"
+        "ssl.key.location, absent.key, 2, absent.key cannot be read"
     })
     void tlsFilesAreLoadedAsAtAStart(String option, String file, int exitCode, String message, @TempDir Path directory)
             throws IOException {
@@ -66,7 +66,6 @@ class CheckConfigTest {
             peer.ssl.key.location=%1$s/broker.key
             peer.ssl.ca.location=%1$s/ca.pem
             listeners=SSL://127.0.0.1:9393
-            listener.name.ssl.ssl.certificate.location=%1$s/on-another-machine.pem
             """.formatted(directory));
         String override = option + "=" + directory.resolve(file);
 
@@ -76,14 +75,14 @@ class CheckConfigTest {
     /** FILE stands for a file with the given content. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            jwt.jwks.url=file:FILE                 |                                    | 0 | it cannot be read
-            jwt.jwks.url=https://127.0.0.1:1/keys  |                                    | 0 | it cannot be read
+            jwt.jwks.url=file:FILE                 |                                    | 2 | it cannot be read
+            jwt.jwks.url=https://127.0.0.1:1/keys  |                                    | 2 | it cannot be read
             jwt.jwks.url=file:FILE                 | ''                                 | 2 | no JSON Web Key Set
             jwt.jwks.url=file:FILE                 | {"issuer":"a"}                     | 2 | no JSON Web Key Set
             jwt.jwks.url=file:FILE                 | {"keys":[]}                        | 0 | no RSA or ECDSA key
             jwt.jwks.url=file:FILE                 | {"keys":[{"kty":"oct","k":"AQ"}]}  | 0 | no RSA or ECDSA key
             jwt.jwks.url=file:FILE | {"keys":[{"kty":"RSA","use":"enc","n":"AQ","e":"AQ"}]} | 0 | no RSA or ECDSA key
-            bootstrap.admin.password.file=FILE     |                                    | 0 | given cannot be read
+            bootstrap.admin.password.file=FILE     |                                    | 2 | given cannot be read
             bootstrap.admin.password.file=FILE     | ''                                 | 2 | a password must have
             bootstrap.admin.password.file=FILE     | s3cret                             | 0 | accepts a password
             ssl.principal.mapping.rules=RULE:.*//  |                                    | 2 | no certificate a name
@@ -133,5 +132,20 @@ class CheckConfigTest {
                         .execute("server", "check-config", "--config", config.toString(), "--override", override),
                 err::toString);
         assertTrue(err.toString().contains(message), err::toString);
+        if (message.contains("cannot be read")) {
+            assertEquals(
+                    0,
+                    Balsa.commandLine()
+                            .setOut(new PrintWriter(new StringWriter()))
+                            .setErr(new PrintWriter(err))
+                            .execute(
+                                    "server",
+                                    "check-config",
+                                    "--config",
+                                    config.toString(),
+                                    "--override",
+                                    override,
+                                    "--skip-unreadable"));
+        }
     }
 }

@@ -82,10 +82,13 @@ final class TopicState {
 
     /**
      * Returns the source's records as the copy stores them. Unless the source is Balsa, any of its clients may have
-     * written a {@link DeadLetterOrigin}.
+     * written a {@link DeadLetterOrigin}. The source decides, since whoever may alter the copy can change its link.
      */
     Chunk asCopied(Chunk chunk) {
-        return mirror.getLink().getOriginId().isEmpty()
+        boolean isFromKafka = sourceOptions.isEmpty()
+                ? mirror.getLink().getOriginId().isEmpty()
+                : TopicOptions.originId(sourceOptions).isEmpty();
+        return isFromKafka
                 ? new Chunk(
                         chunk.records().stream()
                                 .map(TopicState::withClientOrigin)

@@ -48,7 +48,7 @@ final class ClientCredentials {
         boolean hasToken = options.has(TOKEN_FILE) || options.has(TOKEN_ENDPOINT_URL);
         isToken = mechanism.isEmpty() ? hasToken : mechanism.equals("OAUTHBEARER");
         if (isToken) {
-            var unused = tokenFile(options);
+            tokenFile(options);
         } else if (hasToken) {
             throw new ConfigException("a token conflicts with the mechanism " + mechanism
                     + "; remove the token, or set sasl.mechanism=OAUTHBEARER without a user name and password");

@@ -41,7 +41,7 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
     private final @Nullable AttemptTimeout attemptTimeout;
     /** The records of an abandoned receive stay locked, so it gets twice the time. */
-    private final int attemptFactor;
+    private final boolean isReceive;
 
     private volatile long sentAtMs = Ticker.NEVER;
     private volatile long firstByteAtMs = Ticker.NEVER;
@@ -64,7 +64,7 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         this.timeoutMs = timeoutMs;
         this.ticker = ticker;
         this.attemptTimeout = connection.attemptTimeout(method);
-        this.attemptFactor = "Receive".equals(method.getBareMethodName()) ? 2 : 1;
+        this.isReceive = "Receive".equals(method.getBareMethodName());
         this.delegate = channel.newCall(method, options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
             @Override
             public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
@@ -121,7 +121,7 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
     boolean isStuck(long nowMs) {
         return attemptTimeout != null
                 && state.get() == State.WAITING
-                && nowMs - sentAtMs - profile.waitMs() >= attemptFactor * attemptTimeout.timeoutMs(sentAtMs);
+                && nowMs - sentAtMs - profile.waitMs() >= (isReceive ? 2 : 1) * attemptTimeout.timeoutMs(sentAtMs);
     }
 
     /** Returns whether the other call is an abandoned one of the same method. */
@@ -136,7 +136,11 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
             return;
         }
         String message = "no response from the broker behind " + connection.endpoint();
-        if (!measures) {
+        if (isReceive && attemptTimeout != null) {
+            // An open receive would lock records that no handler gets, so its timeout doubles without a measurement.
+            attemptTimeout.onResponse(attemptTimeout.timeoutMs(sentAtMs), ticker.nowMs());
+        }
+        if (!measures || isReceive) {
             cancel(message, null);
         }
         listener.onClose(Status.UNAVAILABLE.withDescription(message), new Metadata());

@@ -121,7 +121,9 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private void evict(Channel channel, String reason) {
         LOG.debug("Closing the Kafka connection from {}: {}", channel.remoteAddress(), reason);
         // The acceptor's thread hands the channel to its own event loop before it runs this task.
-        server.eventLoop().execute(channel::close);
+        server.eventLoop().execute(() -> {
+            var _ = channel.close();
+        });
     }
 
     private void load() {
