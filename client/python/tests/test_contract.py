@@ -167,13 +167,22 @@ class ProxyTest(Simulation):
         for request, response, expected in 3 * [
             (CommitOffsetsRequest(group="g"), CommitOffsetsResponse, 1.5),
             (GroupHeartbeatRequest(group="g", max_wait_ms=3_000), GroupHeartbeatResponse, 4.5),
-            (ReceiveRequest(wait_ms=1_000), ReceiveResponse, 4),
         ]:
             call = self.cluster.start(request, response)
             self.assertAlmostEqual(expected, self.seconds_until_done(call), delta=0.11)
             with self.assertRaises(AttemptError) as raised:
                 self.cluster.finish(call)
             self.assertEqual((True, False), (raised.exception.retriable, raised.exception.definitely_not_written))
+
+    def test_cancels_a_stuck_receive_and_doubles_its_timeout(self):
+        self.is_held = lambda method: method == "Receive"
+        for expected in (4, 7):
+            call = self.cluster.start(ReceiveRequest(wait_ms=1_000), ReceiveResponse)
+            self.assertAlmostEqual(expected, self.seconds_until_done(call), delta=0.2)
+            held = [each for link in self.connections for each in link.exchanges if each.response is None]
+            self.assertEqual([], held, "an open receive could lock records that no handler gets")
+            with self.assertRaises(AttemptError):
+                self.cluster.finish(call)
 
     def test_stuck_call_leads_to_a_new_connection(self):
         self.is_held = first_calls(CommitOffsets=1)

@@ -68,6 +68,7 @@ export class Transport {
       this.#endpoints.some((other) => other !== endpoint && this.#link(other).responds(since)),
   };
   /** By method. */
+  #reconnectedAt = -Infinity;
   readonly #attemptTimeouts = new Map<string, AttemptTimeout>();
   /** By method, the last broker that was chosen in turn. */
   readonly #turns = new Map<string, string>();
@@ -182,10 +183,16 @@ export class Transport {
   }
 
   #attempt(method: string) {
-    // The records of an abandoned receive stay locked, so it gets twice the time.
     const timeout = this.#attemptTimeouts.get(method) ?? new AttemptTimeout(method === 'Receive');
     this.#attemptTimeouts.set(method, timeout);
-    return { timeout, onStuck: () => this.foundNoLeader() };
+    return { timeout, onStuck: () => this.#onStuck() };
+  }
+
+  /** Long polls get stuck too seldom to count as a series, so a single one is a reason to try another broker. */
+  #onStuck(): void {
+    if (this.#closed || now() - this.#reconnectedAt < LEADERLESS_MS) return;
+    this.#reconnectedAt = now();
+    this.#reconnect();
   }
 
   /** A proxy needs time, or failed calls, to notice a frozen broker. Rejects if no probe gets a response. */

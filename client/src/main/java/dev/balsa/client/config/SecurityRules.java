@@ -119,7 +119,7 @@ public final class SecurityRules {
             return;
         }
         String remedy = meant.or(
-                        () -> Optional.ofNullable(EQUIVALENTS.get(normal)).filter(_ -> !known.contains(normal)))
+                        () -> Optional.ofNullable(EQUIVALENTS.get(normal)).filter(unused -> !known.contains(normal)))
                 .or(() -> Suggestion.closest(normal, known))
                 .map(own -> "did you mean " + own + "?")
                 .orElse("remove it, and see the client's security options for an alternative");

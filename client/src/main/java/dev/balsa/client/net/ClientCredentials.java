@@ -120,7 +120,7 @@ final class ClientCredentials {
         }
         try {
             return Path.of(URI.create(url));
-        } catch (IllegalArgumentException _) {
+        } catch (IllegalArgumentException unused) {
             throw new ConfigException("option " + TOKEN_ENDPOINT_URL + " is malformed; use file:/PATH");
         }
     }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -79,7 +80,7 @@ class ClientSecurityTest {
                 switch (tls == null ? "true" : tls) {
                     case "true" -> logsIn ? "SASL_SSL" : "SSL";
                     case "false" -> "SASL_PLAINTEXT";
-                    case String other -> other;
+                    default -> Objects.requireNonNull(tls);
                 });
         expect(expected, options);
     }
@@ -159,7 +160,7 @@ class ClientSecurityTest {
 
     private void expect(String expected, Map<String, String> options) throws IOException {
         String token = Files.writeString(directory.resolve("token"), "t0ken\n").toString();
-        options.replaceAll((_, value) -> value.replace("TOKEN", token));
+        options.replaceAll((name, value) -> value.replace("TOKEN", token));
         options.putIfAbsent("bootstrap.servers", "127.0.0.1:1");
         if (expected.startsWith("error ")) {
             assertError(expected, assertThrows(ConfigException.class, () -> outcome(options)));
