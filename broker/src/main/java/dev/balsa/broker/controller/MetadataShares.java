@@ -18,14 +18,19 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Keeps each tenant within its fair share of what it can create in the metadata, and all tenants out of the
- * administrators' reserve. One instance serves one term of the active controller. Thread-safe.
+ * administrators' reserve. One instance serves one term of the active controller. Event loop only, except for
+ * {@link #withHolders}.
  */
 final class MetadataShares {
     private static final int RESERVE_DIVISOR = 16;
     private static final int CLUSTER = -1;
 
     /** @param brokerId {@link #CLUSTER} for a limit of the whole cluster */
-    private record Key(Limit limit, int brokerId) {}
+    record Key(Limit limit, int brokerId) {
+        static Key of(Limit limit) {
+            return new Key(limit, CLUSTER);
+        }
+    }
 
     private record Use(Key key, long before, long after, long max) {
         long unreserved() {
@@ -36,6 +41,7 @@ final class MetadataShares {
     private final ControllerSettings settings;
     private final LiveBrokers live;
     private final Map<Key, GrowthShares> shares = new ConcurrentHashMap<>();
+    private final MetadataOwners owners = new MetadataOwners(this::of);
 
     /** The latest measurements, which spare each report a visit of the whole image. */
     private final Map<Key, Use> latest =
@@ -57,9 +63,10 @@ final class MetadataShares {
             return;
         }
         List<Use> uses = measure(before, after);
+        owners.advance(before, null);
         check(owner, uses);
+        owners.advance(after, owner);
         for (Use use : uses) {
-            of(use.key()).change(owner, use.before(), use.after());
             latest.put(use.key(), use);
         }
     }
@@ -73,7 +80,6 @@ final class MetadataShares {
         for (Use use : uses) {
             Limit limit = use.key().limit();
             GrowthShares holders = of(use.key());
-            holders.observe(use.before());
             long added = use.after() - use.before();
             // A tenant that has used its share can still change options, for example to shorten a retention.
             long shared = createsNothing ? use.max() : use.unreserved();
@@ -96,22 +102,22 @@ final class MetadataShares {
             uses.addAll(measurePartitions(before, after));
         }
         uses.add(new Use(
-                new Key(Limit.QUEUES, CLUSTER),
+                Key.of(Limit.QUEUES),
                 before.queues().all().size(),
                 after.queues().all().size(),
                 QueueControl.MAX_QUEUES));
         uses.add(new Use(
-                new Key(Limit.QUEUE_PARTITIONS, CLUSTER),
+                Key.of(Limit.QUEUE_PARTITIONS),
                 QueueControl.partitions(before),
                 QueueControl.partitions(after),
                 QueueControl.maxPartitions(before, live)));
         uses.add(new Use(
-                new Key(Limit.GROUP_OPTIONS, CLUSTER),
+                Key.of(Limit.GROUP_OPTIONS),
                 before.configuredGroups().size(),
                 after.configuredGroups().size(),
                 ConfigControl.MAX_GROUPS));
         uses.add(new Use(
-                new Key(Limit.METADATA_MEMORY, CLUSTER),
+                Key.of(Limit.METADATA_MEMORY),
                 MetadataSize.of(before),
                 MetadataSize.of(after),
                 maxPartitions(before) * MetadataSize.PARTITION_BYTES));
@@ -122,7 +128,7 @@ final class MetadataShares {
     private List<Use> measurePartitions(MetadataImage before, MetadataImage after) {
         List<Use> uses = new ArrayList<>();
         uses.add(new Use(
-                new Key(Limit.PARTITIONS, CLUSTER),
+                Key.of(Limit.PARTITIONS),
                 before.partitions().size(),
                 after.partitions().size(),
                 Math.min(maxPartitions(before), settings.maxPartitions())));

@@ -1,13 +1,13 @@
 package dev.balsa.broker.limit;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
- * The {@linkplain FairShares fair shares} of state that does not record its holders. It attributes the growth that it
- * has seen, and assumes that state which disappears belonged to all holders in proportion. The rest of the state is
- * <em>inherited</em>: older than this object, or admitted by another broker. That counts against every holder with more
- * than an eighth of the free room, so a restart or a failover gives no holder three quarters of it. Thread-safe.
+ * The {@linkplain FairShares fair shares} of stored state. Its user attributes the growth that it sees, and releases
+ * what is removed from the holder that it was attributed to. The rest of the state is <em>inherited</em>: older than
+ * this object, or admitted by another broker. That counts against every holder with more than an eighth of the free
+ * room, so a restart or a failover gives no holder three quarters of it. Thread-safe.
  */
 public final class GrowthShares {
     /** A holder is small while this many times its amount stays free. */
@@ -15,11 +15,10 @@ public final class GrowthShares {
 
     private static final int FREE_PER_OVERDRAFT = 32;
 
-    /** Includes {@link FairShares#ANONYMOUS}, whose growth counts against no holder. Sorted, so that sums repeat. */
-    private final Map<String, Double> grown = new TreeMap<>();
+    /** Includes {@link FairShares#ANONYMOUS}, whose growth counts against no holder. */
+    private final Map<String, Long> grown = new LinkedHashMap<>();
 
-    private double attributed;
-    private long observed;
+    private long attributed;
 
     /** Whether the holder may add this amount to a state of size {@code used}, whose limit is {@code max}. */
     public boolean admits(String holder, long amount, long used, long max) {
@@ -41,52 +40,12 @@ public final class GrowthShares {
                 && held(holder, used) + amount <= (max - used / 2) / (FREE_PER_OVERDRAFT / 2);
     }
 
-    /** Attributes growth. */
+    /** Attributes growth, or releases it if the amount is negative. */
     public synchronized void add(String holder, long amount) {
-        if (amount > 0) {
-            grown.merge(holder, (double) amount, Double::sum);
+        if (amount != 0) {
+            grown.merge(holder, amount, (own, more) -> own + more == 0 ? null : own + more);
             attributed += amount;
         }
-    }
-
-    /** Takes back what the holder has removed, as far as it has grown, and returns that amount. */
-    public synchronized long release(String holder, long amount) {
-        double own = grown.getOrDefault(holder, 0.0);
-        double released = Math.min(own, (double) amount);
-        grown.compute(holder, (_, _) -> own > released ? own - released : null);
-        attributed = grown.isEmpty() ? 0 : attributed - released;
-        return (long) released;
-    }
-
-    /** Scales all holders down, after the state has lost parts whose holders are unknown. */
-    public synchronized void shrink(long before, long after) {
-        if (after < before && before > 0) {
-            double factor = (double) Math.max(0, after) / before;
-            grown.replaceAll((_, amount) -> amount * factor);
-            grown.values().removeIf(amount -> amount < 0.5);
-            attributed = 0;
-            for (double amount : grown.values()) {
-                attributed += amount;
-            }
-        }
-    }
-
-    /** Notes the size of a state whose changes are passed to {@link #change}, since it may have shrunk otherwise. */
-    public synchronized void observe(long used) {
-        shrink(observed, used);
-        observed = used;
-    }
-
-    /** Notes that a request of the holder has changed the size of the state. */
-    public synchronized void change(String holder, long before, long after) {
-        observe(before);
-        if (after > before) {
-            add(holder, after - before);
-        } else if (after < before) {
-            // Expiry and administrators remove the state of others.
-            shrink(before - (holder.equals(FairShares.ANONYMOUS) ? 0 : release(holder, before - after)), after);
-        }
-        observed = after;
     }
 
     /** Returns the largest holder, without the inherited state. Visits every holder. */
@@ -109,10 +68,10 @@ public final class GrowthShares {
     }
 
     private long held(String holder, long used) {
-        return Math.min(used, Math.round(grown.getOrDefault(holder, 0.0)));
+        return Math.min(used, grown.getOrDefault(holder, 0L));
     }
 
     private long inherited(long used) {
-        return Math.max(0, used - Math.round(attributed));
+        return Math.max(0, used - attributed);
     }
 }

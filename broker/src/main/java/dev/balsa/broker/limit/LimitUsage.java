@@ -25,6 +25,10 @@ public record LimitUsage(Limit limit, long used, long max, long rejections, long
         return new LimitUsage(limit, used, max, rejections, evictions, holding);
     }
 
+    public LimitUsage plusRejections(long more) {
+        return new LimitUsage(limit, used, max, rejections + more, evictions, largest);
+    }
+
     public Level level() {
         if (limit.effect() == Limit.Effect.BACKPRESSURE) {
             return Level.OK;

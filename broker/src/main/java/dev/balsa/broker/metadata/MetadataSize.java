@@ -8,9 +8,9 @@ public final class MetadataSize {
     public static final int PARTITION_BYTES = 1 << 10;
 
     private static final int TOPIC_BYTES = 256;
-    private static final int QUEUE_BYTES = 1 << 10;
+    public static final int QUEUE_BYTES = 1 << 10;
     /** The samples that health checks and metrics take of each partition of a queue. */
-    private static final int QUEUE_PARTITION_BYTES = 256;
+    public static final int QUEUE_PARTITION_BYTES = 256;
 
     /** The source of a mirror topic, and its latest report. */
     private static final int MIRROR_BYTES = 1 << 10;
@@ -36,15 +36,10 @@ public final class MetadataSize {
     public static long ofOptions(MetadataImage image) {
         long bytes = 0;
         for (TopicImage topic : image.topics().values()) {
-            bytes += of(topic.configs());
-            if (topic.mirror() != null) {
-                bytes += MIRROR_BYTES
-                        + topic.mirror().getDivergence().length()
-                        + of(topic.mirror().getCopiedConfigsMap());
-            }
+            bytes += ofOptions(topic);
         }
         for (Map<String, String> options : image.dynamicConfigs().values()) {
-            bytes += TOPIC_BYTES + of(options);
+            bytes += ofScope(options);
         }
         return bytes;
     }
@@ -53,8 +48,32 @@ public final class MetadataSize {
     public static long ofSecurity(MetadataImage image) {
         long bytes = 0;
         for (String key : image.security().entries().keySet()) {
-            // The key repeats the entry's names.
-            bytes += SECURITY_ENTRY_BYTES + 2L * key.length();
+            bytes += ofSecurityEntry(key);
+        }
+        return bytes;
+    }
+
+    /** A topic with its options, but without its partitions. */
+    public static long ofTopic(TopicImage topic) {
+        return TOPIC_BYTES + ofOptions(topic);
+    }
+
+    /** The run-time options of one group or broker. */
+    public static long ofScope(Map<String, String> options) {
+        return TOPIC_BYTES + of(options);
+    }
+
+    public static long ofSecurityEntry(String key) {
+        // The key repeats the entry's names.
+        return SECURITY_ENTRY_BYTES + 2L * key.length();
+    }
+
+    private static long ofOptions(TopicImage topic) {
+        long bytes = of(topic.configs());
+        if (topic.mirror() != null) {
+            bytes += MIRROR_BYTES
+                    + topic.mirror().getDivergence().length()
+                    + of(topic.mirror().getCopiedConfigsMap());
         }
         return bytes;
     }

@@ -203,7 +203,12 @@ final class StateMachines {
                 budgets.producers()::limits,
                 () -> List.of(budgets.aborted().limit(), heap.usage()),
                 () -> coordinators.limits(settings.groupTopicPartitions(), heap.account(HeapUse.GROUPS)),
-                () -> transactions.limits(settings.transactionTopicPartitions(), heap.account(HeapUse.TRANSACTIONS)),
+                () ->
+                        transactions
+                                .limits(settings.transactionTopicPartitions(), heap.account(HeapUse.TRANSACTIONS))
+                                .stream()
+                                .map(budgets.aborted()::withOpenRejections)
+                                .toList(),
                 () -> controller.limits(meter.hostedReplicas(), capacity(), heap.account(HeapUse.METADATA))));
         var expiry = new RetentionHealth(context.clusterClock(), metadataBarrier);
         monitors.healthChecks.add(expiry);

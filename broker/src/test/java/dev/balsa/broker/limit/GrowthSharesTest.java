@@ -14,9 +14,8 @@ class GrowthSharesTest {
 
     private int fill(String holder) {
         int added = 0;
-        shares.observe(used);
         for (; used < MAX && shares.admits(holder, 1, used, MAX); used++, added++) {
-            shares.change(holder, used, used + 1);
+            shares.add(holder, 1);
         }
         return added;
     }
@@ -43,18 +42,21 @@ class GrowthSharesTest {
     void expiryGivesTheShareBack() {
         fill("a");
         used /= 2;
+        shares.add("a", -used);
         assertEquals(375, fill("a"), 2);
     }
 
     @Test
-    void holderThatRemovesWhatItAddsDoesNotRelieveAnother() {
-        fill("a");
-        for (int i = 0; i < 1_000; i++) {
-            shares.change("b", used, used + 10);
-            shares.change("b", used + 10, used);
+    void tallyOfManyHoldersKeepsTheLargeOnes() {
+        var tally = new Tally(shares::add, 8);
+        tally.add("a", 100);
+        for (int i = 0; i < 500; i++) {
+            tally.add("small" + i, 1);
         }
-        assertEquals(0, fill("a"));
-        assertEquals(187, fill("b"), 1);
+        assertEquals(100, shares.largest(600, MAX).used());
+        tally.add("a", -200);
+        tally.shrinkTo(0);
+        assertEquals(Holding.NONE, shares.largest(600, MAX));
     }
 
     @Test

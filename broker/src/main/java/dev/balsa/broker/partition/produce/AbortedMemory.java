@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.FifoHolders;
 import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Holding;
@@ -12,6 +12,7 @@ import dev.balsa.common.error.ErrorReason;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ public final class AbortedMemory {
     private final Set<Share> large = ConcurrentHashMap.newKeySet();
 
     private final Rejections rejections = new Rejections();
+    private final LongAdder notOpened = new LongAdder();
     private final GrowthShares principals = new GrowthShares();
 
     public AbortedMemory(HeapAccount account) {
@@ -56,18 +58,23 @@ public final class AbortedMemory {
                 .heldBy(holding);
     }
 
+    /** Adds the transactions that partitions had no room to open to the rejections of their limit. */
+    public LimitUsage withOpenRejections(LimitUsage usage) {
+        return usage.limit() == Limit.TRANSACTION_MEMORY ? usage.plusRejections(notOpened.sum()) : usage;
+    }
+
     /** The part of the budget that one replica uses. Event loop only. */
     public final class Share {
         private final GrowthShares inPartition = new GrowthShares();
+        private final FifoHolders holders = new FifoHolders((holder, amount) -> {
+            inPartition.add(holder, amount);
+            principals.add(holder, amount);
+        });
         private volatile long bytes;
 
         public void set(long newBytes) {
             if (newBytes != bytes) {
-                if (newBytes < bytes) {
-                    long usedBytes = account.usedBytes();
-                    principals.shrink(usedBytes, usedBytes + newBytes - bytes);
-                    inPartition.shrink(bytes, newBytes);
-                }
+                holders.resize(newBytes);
                 account.add(newBytes - bytes);
                 bytes = newBytes;
                 if (newBytes > limitBytes / PARTITION_DIVISOR / 2) {
@@ -80,10 +87,12 @@ public final class AbortedMemory {
 
         /** Notes that a transaction of the owner was aborted. */
         void onAborted(String owner) {
-            if (!owner.equals(FairShares.ANONYMOUS)) {
-                inPartition.add(owner, TRANSACTION_BYTES);
-                principals.add(owner, TRANSACTION_BYTES);
-            }
+            holders.add(owner, TRANSACTION_BYTES);
+        }
+
+        /** Counts a transaction that the partition has no room to open. */
+        void onOpenRejected() {
+            notOpened.increment();
         }
 
         /** Returns null if the owner may begin a transaction in the partition. Otherwise counts the error. */

@@ -27,12 +27,12 @@ final class OpenTransactionShares {
         if (owner == null) {
             return FairShares.ANONYMOUS;
         }
-        shares.release(owner, 1);
+        shares.add(owner, -1);
         return owner;
     }
 
     void clear() {
-        owners.values().forEach(owner -> shares.release(owner, 1));
+        owners.values().forEach(owner -> shares.add(owner, -1));
         owners.clear();
     }
 }

@@ -203,6 +203,9 @@ public final class ProducePath {
             if (accepted.tail() != null) {
                 accepted.tail()
                         .write(location.baseOffset(), location.appendTimeMs(), location.index(), location.term());
+                state.producers()
+                        .owners()
+                        .onAppended(location.index(), accepted.write().owner());
             }
             CheckedBatch batch = accepted.write().batch();
             if (batch.isTransactional()) {
@@ -612,6 +615,7 @@ public final class ProducePath {
     private void dropTail() {
         deduplicator.dropTail();
         gate.dropTail();
+        state.producers().owners().dropTail();
     }
 
     private List<Entry> inMemory(long fromIndex, long toIndex) {

@@ -162,9 +162,11 @@ final class TransactionGate {
         }
         int openCount = committed.openCount() + tail.size() + proposed.size();
         if (openCount >= maxOpen) {
+            abortedMemory.onOpenRejected();
             return new Decision.Reject(ProducePath.throttled("this partition has too many open transactions"));
         }
         if (!shares.admits(write.owner(), openCount, maxOpen)) {
+            abortedMemory.onOpenRejected();
             return new Decision.Reject(
                     ProducePath.throttled(write.owner() + " has its fair share of this partition's open transactions"));
         }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommittedProducers implements StateSection {
     private final long expiryMs;
     private final ProducerRows rows;
+    private final ProducerOwners owners;
     private CommittedTransactions transactions;
     private long lastAppendTimeMs;
 
@@ -32,6 +33,7 @@ public final class CommittedProducers implements StateSection {
     public CommittedProducers(long expiryMs, PartitionStateStore store, RaftGroupId group) {
         this.expiryMs = expiryMs;
         this.rows = new ProducerRows(store, group);
+        this.owners = new ProducerOwners(expiryMs);
         this.transactions = new CommittedTransactions(rows, List.of(), List.of(), 0);
     }
 
@@ -43,6 +45,10 @@ public final class CommittedProducers implements StateSection {
     /** The result is replaced when a snapshot is restored. */
     public CommittedTransactions transactions() {
         return transactions;
+    }
+
+    public ProducerOwners owners() {
+        return owners;
     }
 
     ProducerRows rows() {
@@ -92,6 +98,7 @@ public final class CommittedProducers implements StateSection {
         }
         batches.add(written);
         rows.put(row, new ProducerState(batch.producerId(), batch.producerEpoch(), batches));
+        owners.onApplied(row, written, batch.isTransactional());
         if (batch.isTransactional()) {
             transactions.onBatch(batch.producerId(), batch.producerEpoch(), written);
         }

@@ -48,6 +48,7 @@ public final class PartitionStateSaver {
         this.share = budget.new Share();
         this.loop = loop;
         this.savedIndex = state.appliedIndex();
+        producers.owners().countIn(budget.rowShares());
         evict();
     }
 
@@ -66,6 +67,8 @@ public final class PartitionStateSaver {
     /** Releases the replica's share of the budget. */
     public void onHalt() {
         isHalted = true;
+        producers.owners().dropTail();
+        producers.owners().expire(Long.MAX_VALUE);
         publish();
     }
 
@@ -174,7 +177,9 @@ public final class PartitionStateSaver {
         share.set(
                 isHalted ? 0 : producers.residentBytes(),
                 isHalted ? 0 : producers.rows().count());
-        oldestMs = isHalted ? Long.MAX_VALUE : producers.rows().oldestMs();
+        oldestMs = isHalted
+                ? Long.MAX_VALUE
+                : Math.min(producers.rows().oldestMs(), producers.owners().oldestMs());
     }
 
     /** Makes an idle replica give up the heap that exceeds its share. Thread-safe. */
@@ -198,6 +203,7 @@ public final class PartitionStateSaver {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> {
             producers.rows().resetOldest();
+            producers.owners().expire(cutoffMs);
             remove(producers.rows().resident(), cutoffMs);
             if (producers.rows().hasEvicted()) {
                 reader.execute(() -> expireAfter(null, cutoffMs, reader, done));

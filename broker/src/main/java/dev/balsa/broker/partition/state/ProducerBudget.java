@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.state;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.FifoHolders;
 import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -35,6 +36,8 @@ public final class ProducerBudget {
     /** Of the heap beyond the cache. */
     private final GrowthShares unsavedShares = new GrowthShares();
 
+    private final FifoHolders unsavedHolders = new FifoHolders(unsavedShares::add);
+
     /** @param unsavedBytes the heap beyond the cache for rows that cannot be evicted yet */
     public ProducerBudget(long cacheBytes, long unsavedBytes, long maxRows) {
         this.maxRows = maxRows;
@@ -44,6 +47,21 @@ public final class ProducerBudget {
     public void setLimits(long cacheBytes, long unsavedBytes) {
         this.cacheBytes = cacheBytes;
         this.maxResidentBytes = cacheBytes + unsavedBytes;
+        resizeUnsaved();
+    }
+
+    /** The lock keeps an older size from overtaking a newer one. */
+    private synchronized void resizeUnsaved() {
+        unsavedHolders.resize(unsavedBytes());
+    }
+
+    /** A transactional producer has a second row for its transactions. */
+    static int rowsPerProducer(boolean isTransactional) {
+        return isTransactional ? 2 : 1;
+    }
+
+    GrowthShares rowShares() {
+        return rowShares;
     }
 
     public long residentBytes() {
@@ -69,9 +87,9 @@ public final class ProducerBudget {
         return !owner.equals(FairShares.ANONYMOUS) || rows.get() >= maxRows || residentBytes.get() > maxResidentBytes;
     }
 
-    /** Charges a producer that is new to a partition to its owner, or returns and counts the error for it. */
+    /** Returns null if the owner may add a producer to a partition. Otherwise counts the error. */
     public @Nullable Failure admit(String owner, boolean isTransactional) {
-        int added = isTransactional ? 2 : 1;
+        int added = rowsPerProducer(isTransactional);
         Failure failure = checkRows(owner, added);
         if (failure == null) {
             failure = checkUnsaved(owner);
@@ -79,9 +97,8 @@ public final class ProducerBudget {
         if (failure != null) {
             return rejections.count(failure);
         }
-        rowShares.add(owner, added);
         if (isOverCache()) {
-            unsavedShares.add(owner, added * ROW_BYTES);
+            unsavedHolders.add(owner, added * ROW_BYTES);
         }
         return null;
     }
@@ -135,17 +152,14 @@ public final class ProducerBudget {
 
         void set(long newBytes, long newCount) {
             if (newBytes != bytes) {
-                long unsaved = residentBytes.getAndAdd(newBytes - bytes) - cacheBytes;
-                if (newBytes < bytes && unsaved > 0) {
-                    unsavedShares.shrink(unsaved, unsaved + newBytes - bytes);
+                long before = residentBytes.getAndAdd(newBytes - bytes);
+                if (Math.max(before, before + newBytes - bytes) > cacheBytes) {
+                    resizeUnsaved();
                 }
                 bytes = newBytes;
             }
             if (newCount != count) {
-                long all = rows.getAndAdd(newCount - count);
-                if (newCount < count) {
-                    rowShares.shrink(all, all + newCount - count);
-                }
+                rows.addAndGet(newCount - count);
                 holders.addAndGet(Long.signum(newCount) - Long.signum(count));
                 count = newCount;
             }

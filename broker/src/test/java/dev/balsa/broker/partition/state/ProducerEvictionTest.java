@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryPartitionStates;
 import dev.balsa.broker.testing.Produced;
@@ -24,6 +27,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
+import dev.balsa.testing.Copy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -186,5 +190,41 @@ class ProducerEvictionTest {
         List<StateRow> rows = new ArrayList<>();
         PartitionSnapshotCodec.decode(() -> new ByteArrayInputStream(snapshot), rows::add);
         assertEquals(PRODUCERS, rows.size());
+    }
+
+    @Test
+    void expiredProducersAreReleasedFromTheirOwnPrincipal() {
+        PartitionBudgets budgets = PartitionBudgets.of(new HeapBudget(1 << 20), /* producerCacheBytes= */ 0, 100);
+        var kept = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of(), budgets);
+        var brief = new ReplicaFixture(PartitionSettings.DEFAULT, new MemoryPartitionStates(), List.of(), budgets);
+        kept.group.leadReady(1);
+        brief.group.leadReady(1);
+        for (int id = 1; id <= 70; id++) {
+            writeAs("User:greedy", kept, id).appended();
+        }
+        for (int id = 1; id <= 200; id++) {
+            writeAs("User:other", brief, id).appended();
+            brief.expireProducers();
+        }
+        assertEquals(
+                new Holding("User:greedy", 70, true),
+                budgets.producers().limits().getFirst().largest());
+    }
+
+    private static Produced writeAs(String owner, ReplicaFixture leader, long producerId) {
+        var produced = new Produced();
+        var write = new ProduceWrite(
+                Batches.of(producerId, 0, 0, 1),
+                Acks.QUORUM,
+                0,
+                leader.clock.inMs(ReplicaFixture.TIMEOUT_MS),
+                new WritePipeline(),
+                false,
+                null,
+                produced);
+        leader.replica.produce(Copy.of(write).with(ProduceWrite::owner, owner).build());
+        leader.group.run();
+        leader.group.commitAll();
+        return produced;
     }
 }

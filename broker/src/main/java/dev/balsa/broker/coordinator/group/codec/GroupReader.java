@@ -152,7 +152,8 @@ public final class GroupReader {
                 history,
                 message.getEmptySinceMs(),
                 message.hasClassic() ? ClassicCodec.read(message.getClassic()) : null,
-                /* metadataChars= */ 0);
+                /* metadataChars= */ 0,
+                GroupValueCodec.read(message.getClaim()));
     }
 
     private static Member member(StoredMember message) {

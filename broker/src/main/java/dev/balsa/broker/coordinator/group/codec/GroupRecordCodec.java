@@ -67,6 +67,7 @@ final class GroupRecordCodec {
                 message.setRebalanceRecorded(GroupValueCodec.write(recorded.rebalance()));
             case RebalanceCompleted ignored ->
                 message.setRebalanceCompleted(GroupRebalanceCompleted.getDefaultInstance());
+            case GroupRecord.GroupClaimed claimed -> message.setGroupClaimed(GroupValueCodec.write(claimed.claim()));
             case OffsetsCommitted committed -> message.setOffsetsCommitted(write(committed.offsets()));
             case OffsetsPending pending ->
                 message.getOffsetsPendingBuilder()
@@ -145,6 +146,7 @@ final class GroupRecordCodec {
             case REBALANCE_RECORDED ->
                 new RebalanceRecorded(group, GroupValueCodec.read(message.getRebalanceRecorded()));
             case REBALANCE_COMPLETED -> new RebalanceCompleted(group);
+            case GROUP_CLAIMED -> new GroupRecord.GroupClaimed(group, GroupValueCodec.read(message.getGroupClaimed()));
             case OFFSETS_COMMITTED -> new OffsetsCommitted(group, read(message.getOffsetsCommitted()));
             case OFFSETS_PENDING -> {
                 var pending = message.getOffsetsPending();

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.codec;
 
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupClaim;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
@@ -154,6 +155,9 @@ public final class GroupRows {
                 .setEmptySinceMs(group.emptySinceMs());
         if (group.classic() != null) {
             message.setClassic(ClassicCodec.write(group.classic()));
+        }
+        if (!group.claim().equals(GroupClaim.NONE)) {
+            message.setClaim(GroupValueCodec.write(group.claim()));
         }
         group.history().forEach(rebalance -> message.addHistory(GroupValueCodec.write(rebalance)));
         return message.build();

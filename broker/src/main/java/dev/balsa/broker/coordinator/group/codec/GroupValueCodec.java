@@ -1,12 +1,14 @@
 package dev.balsa.broker.coordinator.group.codec;
 
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.GroupClaim;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.Ids;
+import dev.balsa.proto.internal.v1.StoredGroupClaim;
 import dev.balsa.proto.internal.v1.StoredGroupEvent;
 import dev.balsa.proto.internal.v1.StoredMemberProfile;
 import dev.balsa.proto.internal.v1.StoredOffset;
@@ -91,6 +93,17 @@ final class GroupValueCodec {
         SortedMap<PartitionKey, Long> withoutEpochs = new TreeMap<>();
         partitions.forEach(partition -> withoutEpochs.put(partition, 0L));
         return write(withoutEpochs);
+    }
+
+    static StoredGroupClaim write(GroupClaim claim) {
+        return StoredGroupClaim.newBuilder()
+                .setOwner(claim.owner())
+                .setTerm(claim.term())
+                .build();
+    }
+
+    static GroupClaim read(StoredGroupClaim message) {
+        return message.getOwner().isEmpty() ? GroupClaim.NONE : new GroupClaim(message.getOwner(), message.getTerm());
     }
 
     static SortedMap<PartitionKey, Long> readOwned(List<StoredPartitions> blocks) {

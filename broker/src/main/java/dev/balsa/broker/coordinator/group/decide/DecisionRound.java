@@ -50,6 +50,9 @@ public final class DecisionRound {
     private GroupsState state;
     private long subscriptionChars;
 
+    /** The principal that causes the records that are being appended. */
+    private String payer = FairShares.ANONYMOUS;
+
     /** Whether members from before a forced recovery remain, which later rounds must remove first. */
     private boolean hasStaleMembers;
 
@@ -68,6 +71,7 @@ public final class DecisionRound {
         this.quota = quota;
         this.catalog = catalog;
         this.nowMs = nowMs;
+        quota.beginRound(state);
         if (catalog.version().fencedDirectories() > state.metadataVersion().fencedDirectories()) {
             removeStaleMembers();
         }
@@ -148,9 +152,10 @@ public final class DecisionRound {
         if (decision.records().isEmpty()) {
             state = before;
         }
+        payer = principal;
         apply(request, decision);
         quota.attribute(state, request, principal);
-        quota.charge(principal, before, state);
+        quota.chargeUnsaved(principal, before, state);
         if (!decision.records().isEmpty()) {
             rebalancers.put(request.group(), principal);
         }
@@ -181,6 +186,7 @@ public final class DecisionRound {
     public void finish() {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
             GroupsState unbalanced = state;
+            payer = rebalancers.getOrDefault(entry.getKey(), FairShares.ANONYMOUS);
             Group before = initial.group(entry.getKey());
             append(ProtocolChange.downgrade(before, state.group(entry.getKey()), migrationPolicy));
             Group group = state.group(entry.getKey());
@@ -197,7 +203,7 @@ public final class DecisionRound {
                 append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));
                 reconcile(entry.getKey());
             }
-            quota.charge(rebalancers.getOrDefault(entry.getKey(), FairShares.ANONYMOUS), unbalanced, state);
+            quota.chargeUnsaved(payer, unbalanced, state);
         }
         reasons.clear();
         if (!records.isEmpty() && !hasStaleMembers && catalog.version().isAfter(state.metadataVersion())) {
@@ -265,7 +271,9 @@ public final class DecisionRound {
             quota.add(state, more);
             records.addAll(more);
             more.forEach(record -> subscriptionChars += subscriptionChars(record));
+            GroupsState before = state;
             state = state.apply(more, nowMs);
+            append(quota.chargeStored(payer, more, before, state));
         }
     }
 

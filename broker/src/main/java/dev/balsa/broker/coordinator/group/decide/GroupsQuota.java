@@ -9,15 +9,19 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
+import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.FifoHolders;
 import dev.balsa.broker.limit.GrowthShares;
 import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -49,9 +53,12 @@ public final class GroupsQuota {
     private final long limitBytes;
     private final GroupOwners owners = new GroupOwners();
     private final GrowthShares stored = new GrowthShares();
+    private final StoredOwners storedOwners;
 
     /** Of the groups without members that await their eviction. */
     private final GrowthShares unsaved = new GrowthShares();
+
+    private final FifoHolders unsavedHolders = new FifoHolders(unsaved::add);
 
     /** Of the heap, at the last measurement. */
     private volatile FairShares principals = new FairShares();
@@ -64,7 +71,9 @@ public final class GroupsQuota {
     private long measuredAtMs;
     private volatile long usedBytes;
 
-    public GroupsQuota(GroupSettings settings) {
+    /** @param term of the leader */
+    public GroupsQuota(GroupSettings settings, long term) {
+        this.storedOwners = new StoredOwners(stored, term);
         this.settings = settings;
         this.limitBytes = settings.maxStateBytes();
         // Forces the first measurement.
@@ -94,7 +103,8 @@ public final class GroupsQuota {
         if (growth(state, records) == 0) {
             return;
         }
-        checkStored(state, principal, state.group(group) == null);
+        Group existing = state.group(group);
+        checkStored(state, storedOwners.ownerOr(existing, principal), existing == null);
         // Offsets count to the group's principal, whoever commits them.
         boolean addsOffsets = records.stream().anyMatch(GroupRecord.OffsetsCommitted.class::isInstance);
         String owner = addsOffsets ? Objects.requireNonNullElse(owners.ofGroup(group), principal) : principal;
@@ -128,7 +138,6 @@ public final class GroupsQuota {
     private void checkStored(GroupsState state, String principal, boolean isNewGroup) throws FailureException {
         long bytes = state.groups().sizes().bytes();
         long maxBytes = settings.maxStoredBytes();
-        stored.observe(bytes);
         // Existing groups may go on growing, up to twice the limit. That must not keep out the groups of others.
         if (stored.admitsOverdraft(principal, GROUP_BYTES, bytes, maxBytes)) {
             return;
@@ -156,6 +165,7 @@ public final class GroupsQuota {
     /** @throws FailureException {@code THROTTLED} if the group is not in the heap, and too many await their eviction */
     void checkLoad(GroupsState state, String group, String principal) throws FailureException {
         long unsavedBytes = unsavedBytes(state);
+        unsavedHolders.resize(unsavedBytes);
         // Below this, neither limit nor share applies.
         if (unsavedBytes <= limitBytes / 8 || group.isEmpty() || state.groups().getResident(group) != null) {
             return;
@@ -166,7 +176,6 @@ public final class GroupsQuota {
                     .failure(ErrorReason.THROTTLED, "groups arrive faster than the coordinator saves them")
                     .toException();
         }
-        unsaved.observe(unsavedBytes);
         if (!unsaved.admits(principal, 0, unsavedBytes, maxBytes)) {
             throw Limit.GROUP_MEMORY.overShare(ErrorReason.THROTTLED, principal).toException();
         }
@@ -181,15 +190,35 @@ public final class GroupsQuota {
         owners.attribute(state, request, principal);
     }
 
-    /** Charges the principal for the stored bytes by which two states differ. */
-    void charge(String principal, GroupsState before, GroupsState after) {
-        if (!before.groups().sizes().equals(after.groups().sizes())) {
-            stored.change(
-                    principal,
-                    before.groups().sizes().bytes(),
-                    after.groups().sizes().bytes());
-            unsaved.change(principal, unsavedBytes(before), unsavedBytes(after));
+    void beginRound(GroupsState state) {
+        storedOwners.beginRound(state);
+    }
+
+    /** Charges the principal for the groups that await their eviction in the second state, but not in the first. */
+    void chargeUnsaved(String principal, GroupsState before, GroupsState after) {
+        unsavedHolders.resize(unsavedBytes(before));
+        if (unsavedBytes(after) > unsavedBytes(before)) {
+            unsavedHolders.add(principal, unsavedBytes(after) - unsavedBytes(before));
         }
+        unsavedHolders.resize(unsavedBytes(after));
+    }
+
+    /** Counts the stored bytes by which the records have changed the state, and returns the records to add for that. */
+    List<GroupRecord> chargeStored(String principal, List<GroupRecord> records, GroupsState before, GroupsState after) {
+        String payer = principal;
+        Set<String> names = new LinkedHashSet<>();
+        for (GroupRecord record : records) {
+            if (record instanceof GroupRecord.TransactionEnded(TransactionKey transaction, boolean isCommitted)) {
+                if (isCommitted) {
+                    // The marker comes from a broker, on behalf of the producer.
+                    payer = Objects.requireNonNullElse(owners.ofProducer(transaction.producerId()), principal);
+                    before.pending().targets(transaction).forEach(target -> names.add(target.group()));
+                }
+            } else if (!record.group().isEmpty()) {
+                names.add(record.group());
+            }
+        }
+        return storedOwners.charge(payer, names, before, after);
     }
 
     /** The principal with the most heap. Thread-safe. */

@@ -71,7 +71,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.dependencies = dependencies;
         this.abandoned = new AbandonedTopics(dependencies.settings().offsetRetentionMs());
         this.offsetCheckNanos = TableSweep.pauseNanos(dependencies.settings().offsetRetentionMs(), 0);
-        this.quota = new GroupsQuota(dependencies.settings());
+        this.quota = new GroupsQuota(dependencies.settings(), group.status().term());
         this.emptyGroups = new TableSweep<>(
                 dependencies.worker(),
                 group::execute,

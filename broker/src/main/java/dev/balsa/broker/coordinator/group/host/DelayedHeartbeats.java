@@ -49,6 +49,7 @@ final class DelayedHeartbeats {
             case GroupRecord.MemberAway away -> wake(away.group(), away.memberId(), state);
             case GroupRecord.AssignmentMade ignored -> {}
             case GroupRecord.RebalanceRecorded ignored -> {}
+            case GroupRecord.GroupClaimed ignored -> {}
             case GroupRecord.RebalanceCompleted ignored -> {}
             case GroupRecord.OffsetsCommitted ignored -> {}
             case GroupRecord.OffsetsPending ignored -> {}

@@ -127,6 +127,7 @@ final class MemberSessions {
             case GroupRecord.MemberAway ignored -> {}
             case GroupRecord.AssignmentMade ignored -> {}
             case GroupRecord.RebalanceRecorded ignored -> {}
+            case GroupRecord.GroupClaimed ignored -> {}
             case GroupRecord.RebalanceCompleted ignored -> {}
             case GroupRecord.OffsetsCommitted ignored -> {}
             case GroupRecord.OffsetsPending ignored -> {}

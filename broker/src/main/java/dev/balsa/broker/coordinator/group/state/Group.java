@@ -33,7 +33,8 @@ public record Group(
         List<Rebalance> history,
         long emptySinceMs,
         @Nullable ClassicGroup classic,
-        long metadataChars) {
+        long metadataChars,
+        GroupClaim claim) {
     public static final int MAX_HISTORY = 50;
     /** Estimates of the heap for a group, for a rebalance, and for an offset, partition or topic without its text. */
     public static final long BASE_BYTES = 512;
@@ -48,7 +49,17 @@ public record Group(
 
     static Group empty(String name, long epoch, long nowMs) {
         return new Group(
-                name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs, null, 0);
+                name,
+                epoch,
+                "",
+                new TreeMap<>(),
+                TreePMap.empty(),
+                TreePMap.empty(),
+                List.of(),
+                nowMs,
+                null,
+                0,
+                GroupClaim.NONE);
     }
 
     public @Nullable Member member(String id) {
@@ -121,7 +132,17 @@ public record Group(
             chars += entry.getValue().metadata().length();
         }
         return new Group(
-                name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs, classic, chars);
+                name,
+                epoch,
+                assignor,
+                topics,
+                loadedMembers,
+                loadedOffsets,
+                history,
+                emptySinceMs,
+                classic,
+                chars,
+                claim);
     }
 
     /** @throws IllegalStateException if this is not a classic group */
@@ -144,7 +165,7 @@ public record Group(
 
     Group withClassic(@Nullable ClassicGroup changed) {
         return new Group(
-                name, epoch, assignor, topics, members, offsets, history, emptySinceMs, changed, metadataChars);
+                name, epoch, assignor, topics, members, offsets, history, emptySinceMs, changed, metadataChars, claim);
     }
 
     /** Adds to the latest rebalance the figures that a classic group knows only at its end. */
@@ -155,6 +176,21 @@ public record Group(
         List<Rebalance> changed = new ArrayList<>(history);
         changed.set(0, history.getFirst().withOutcome(partitions, moved));
         return withHistory(changed);
+    }
+
+    Group withClaim(GroupClaim changed) {
+        return new Group(
+                name,
+                epoch,
+                assignor,
+                topics,
+                members,
+                offsets,
+                history,
+                emptySinceMs,
+                classic,
+                metadataChars,
+                changed);
     }
 
     Group withEpoch(long newEpoch) {
@@ -168,7 +204,8 @@ public record Group(
                 history,
                 emptySinceMs,
                 classic,
-                metadataChars);
+                metadataChars,
+                claim);
     }
 
     Group withMember(Member member) {
@@ -177,11 +214,12 @@ public record Group(
 
     Group withMembers(TreePMap<String, Member> changed) {
         return new Group(
-                name, epoch, assignor, topics, changed, offsets, history, emptySinceMs, classic, metadataChars);
+                name, epoch, assignor, topics, changed, offsets, history, emptySinceMs, classic, metadataChars, claim);
     }
 
     Group emptiedAt(long nowMs) {
-        return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs, classic, metadataChars);
+        return new Group(
+                name, epoch, assignor, topics, members, offsets, history, nowMs, classic, metadataChars, claim);
     }
 
     /** @param changes a null value removes the partition's offset */
@@ -195,7 +233,7 @@ public record Group(
                     - (before == null ? 0 : before.metadata().length());
             changed = after == null ? changed.minus(change.getKey()) : changed.plus(change.getKey(), after);
         }
-        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs, classic, chars);
+        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs, classic, chars, claim);
     }
 
     Group withAssignment(String usedAssignor, SortedMap<UUID, Integer> coveredTopics) {
@@ -209,7 +247,8 @@ public record Group(
                 history,
                 emptySinceMs,
                 classic,
-                metadataChars);
+                metadataChars,
+                claim);
     }
 
     Group withRebalance(Rebalance rebalance) {
@@ -230,6 +269,6 @@ public record Group(
 
     private Group withHistory(List<Rebalance> changed) {
         return new Group(
-                name, epoch, assignor, topics, members, offsets, changed, emptySinceMs, classic, metadataChars);
+                name, epoch, assignor, topics, members, offsets, changed, emptySinceMs, classic, metadataChars, claim);
     }
 }

@@ -94,6 +94,8 @@ public sealed interface GroupRecord {
         }
     }
 
+    record GroupClaimed(String group, GroupClaim claim) implements GroupRecord {}
+
     record GroupRemoved(String group) implements GroupRecord {}
 
     /** Records the metadata on which the coordinator's decisions are based from here on. */

@@ -112,6 +112,7 @@ public record GroupsState(
                 with(existing(made).withEpoch(made.epoch()).withAssignment(made.assignor(), made.topics()));
             case RebalanceRecorded recorded -> with(existing(recorded).withRebalance(recorded.rebalance()));
             case RebalanceCompleted completed -> with(existing(completed).completedAt(lastTimeMs));
+            case GroupRecord.GroupClaimed claimed -> with(existing(claimed).withClaim(claimed.claim()));
             case OffsetsRemoved removed -> with(removeOffsets(existing(removed), removed));
         };
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Holding;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.testing.Copy;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class GroupsQuotaTest {
     }
 
     private void fill() {
-        coordinator.quota = new GroupsQuota(SMALL);
+        coordinator.lead(SMALL);
         FailureException full = assertThrows(FailureException.class, () -> {
             for (int group = 0; group < 1.2 * LIMIT_BYTES / METADATA_BYTES; group++) {
                 coordinator.handle(commit(group, 1));
@@ -76,7 +77,7 @@ class GroupsQuotaTest {
 
     @Test
     void principalLeavesRoomForTheGroupsOfOthers() {
-        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+        coordinator.lead(Copy.of(GroupSettings.DEFAULT)
                 .with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4)
                 .build());
         int greedy = joinUntilFull("User:greedy");
@@ -89,7 +90,7 @@ class GroupsQuotaTest {
     void shortHeapDelaysNewGroupsAndSparesExistingOnes() throws FailureException {
         coordinator.handle(commit(0, 1));
         BooleanSupplier isShort = () -> true;
-        coordinator.quota = new GroupsQuota(
+        coordinator.lead(
                 Copy.of(SMALL).with(GroupSettings::isHeapShort, isShort).build());
         FailureException delayed = assertThrows(FailureException.class, () -> coordinator.handle(commit(1, 1)));
         assertEquals(ErrorReason.THROTTLED, delayed.failure().reason());
@@ -103,7 +104,7 @@ class GroupsQuotaTest {
         }
         // The follower has just evicted all groups.
         coordinator.state = coordinator.follower;
-        coordinator.quota = new GroupsQuota(Copy.of(SMALL)
+        coordinator.lead(Copy.of(SMALL)
                 .with(GroupSettings::maxStateBytes, 50_000)
                 .with(GroupSettings::cacheBytes, 0)
                 .build());
@@ -125,7 +126,7 @@ class GroupsQuotaTest {
 
     @Test
     void pendingOffsetsCountTowardTheLimit() {
-        coordinator.quota = new GroupsQuota(SMALL);
+        coordinator.lead(SMALL);
         FailureException full = assertThrows(FailureException.class, () -> {
             for (int group = 0; group < 1.2 * LIMIT_BYTES / METADATA_BYTES; group++) {
                 coordinator.handle(inTransaction(1, commit(group, 1)));
@@ -137,7 +138,7 @@ class GroupsQuotaTest {
     @Test
     void fullHeapAcceptsFewPendingOffsetsAndRecoversWhenMembersLeave() throws FailureException {
         coordinator.handle(commit(0, 1));
-        coordinator.quota = new GroupsQuota(
+        coordinator.lead(
                 Copy.of(SMALL).with(GroupSettings::maxStateBytes, 20_000).build());
         List<String> members = new ArrayList<>();
         FailureException full = assertThrows(FailureException.class, () -> {
@@ -175,7 +176,7 @@ class GroupsQuotaTest {
     @Test
     void newLeaderMeasuresWhatItInherits() {
         fill();
-        coordinator.quota = new GroupsQuota(SMALL);
+        coordinator.lead(SMALL);
         assertThrows(FailureException.class, () -> coordinator.handle(commit(-1, 1)));
     }
 
@@ -205,7 +206,7 @@ class GroupsQuotaTest {
     }
 
     private void lead() {
-        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+        coordinator.lead(Copy.of(GroupSettings.DEFAULT)
                 .with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4)
                 .build());
     }
@@ -239,7 +240,7 @@ class GroupsQuotaTest {
 
     @Test
     void floodOfUnsavedGroupsDelaysOnlyItsPrincipal() throws FailureException {
-        coordinator.quota = new GroupsQuota(Copy.of(SMALL)
+        coordinator.lead(Copy.of(SMALL)
                 .with(GroupSettings::maxStateBytes, 200_000)
                 .with(GroupSettings::cacheBytes, 0)
                 .build());
@@ -249,7 +250,7 @@ class GroupsQuotaTest {
 
     @Test
     void existingGroupsThatGrowBeyondTheLimitDoNotKeepOutAnotherPrincipal() throws FailureException {
-        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+        coordinator.lead(Copy.of(GroupSettings.DEFAULT)
                 .with(GroupSettings::maxStoredBytes, 50_000)
                 .build());
         var small = List.of(new GroupRequest.Commit.Offset("orders", null, 0, 1, -1, ""));
@@ -257,5 +258,50 @@ class GroupsQuotaTest {
         fillShare("User:greedy", i -> commit(i, 2));
         assertTrue(coordinator.state.groups().sizes().bytes() > 50_000);
         coordinator.handle(new GroupRequest.Commit("other", "", "", 0, 0, small), "User:other");
+    }
+
+    @Test
+    void groupsThatAnAdministratorDeletesAreReleasedFromTheirCreator() throws FailureException {
+        coordinator.lead(SMALL);
+        for (int group = 0; group < 20; group++) {
+            coordinator.handle(commit(group, 1), "User:greedy");
+        }
+        long bytes = coordinator.state.groups().sizes().bytes();
+        for (int i = 0; i < 200; i++) {
+            coordinator.handle(commit(-1, 1), "User:other");
+            coordinator.handle(new GroupRequest.RemoveGroup("group--1"));
+        }
+        assertLargestStored(bytes);
+    }
+
+    @Test
+    void deletingAnInheritedGroupRelievesNoPrincipal() throws FailureException {
+        coordinator.handle(commit(0, 1), "User:greedy");
+        coordinator.lead(SMALL);
+        coordinator.handle(commit(1, 1), "User:greedy");
+        coordinator.handle(new GroupRequest.RemoveGroup("group-0"), "User:greedy");
+        assertLargestStored(coordinator.state.groups().sizes().bytes());
+    }
+
+    @Test
+    void groupThatATransactionCreatesCountsToItsProducer() throws FailureException {
+        coordinator.handle(inTransaction(1, commit(0, 1)), "User:greedy");
+        coordinator.handle(new GroupRequest.EndTransaction(new TransactionKey(7, 1), true));
+        assertLargestStored(coordinator.state.groups().sizes().bytes());
+    }
+
+    @Test
+    void roundThatTheLogRejectsCountsToNobody() throws FailureException {
+        coordinator.handle(commit(0, 1), "User:greedy");
+        var lost = new DecisionRound(SMALL, coordinator.quota, coordinator.state, coordinator.topics, 2_000);
+        lost.add(commit(1, 1), "User:other");
+        lost.add(commit(2, 1), "User:other");
+        lost.finish();
+        coordinator.handle(commit(0, 2), "User:greedy");
+        assertLargestStored(coordinator.state.groups().sizes().bytes());
+    }
+
+    private void assertLargestStored(long bytes) {
+        assertEquals(new Holding("User:greedy", bytes, false), coordinator.quota.largestStored(coordinator.state));
     }
 }

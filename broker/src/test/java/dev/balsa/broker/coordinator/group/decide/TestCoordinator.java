@@ -31,7 +31,7 @@ final class TestCoordinator {
     final FixedTopics topics;
     GroupsState state = GroupsState.EMPTY;
     GroupsState follower = GroupsState.EMPTY;
-    GroupsQuota quota = new GroupsQuota(GroupSettings.DEFAULT);
+    GroupsQuota quota = new GroupsQuota(GroupSettings.DEFAULT, 1);
     long nowMs = 1_000;
     List<GroupRecord> lastRecords = List.of();
 
@@ -39,9 +39,15 @@ final class TestCoordinator {
     private final StoredGroups store =
             new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1), TestState.CACHE_BYTES);
     private long index;
+    private long term = 1;
 
     TestCoordinator(FixedTopics topics) {
         this.topics = topics;
+    }
+
+    /** Starts a new term. */
+    void lead(GroupSettings settings) {
+        quota = new GroupsQuota(settings, ++term);
     }
 
     DecisionRound.Result handle(GroupRequest request) throws FailureException {
