@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.Holding;
 import dev.balsa.broker.limit.Limit;
@@ -169,7 +170,7 @@ class ProducerEvictionTest {
         leader.group.leadReady(1);
         states.hold(true);
         long id = 0;
-        while (id < PRODUCERS && !leader.budgets.producers().isExhausted()) {
+        while (id < PRODUCERS && !leader.budgets.producers().concerns(FairShares.ANONYMOUS)) {
             write(leader, ++id, 0).appended();
         }
         assertEquals(ErrorReason.THROTTLED, write(leader, id + 1, 0).failure().reason());
