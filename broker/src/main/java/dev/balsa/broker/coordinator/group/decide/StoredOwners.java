@@ -57,7 +57,8 @@ final class StoredOwners {
             long oldBytes = old == null ? 0 : old.sizeBytes();
             long newBytes = changed == null ? 0 : changed.sizeBytes();
             if (old != null && isClaimed(old)) {
-                add(old.claim().owner(), newBytes - oldBytes);
+                // The records may have replaced the group with a new one of the same name.
+                add(old.claim().owner(), (changed != null && isClaimed(changed) ? newBytes : 0) - oldBytes);
             } else if (newBytes > oldBytes && !principal.equals(FairShares.ANONYMOUS)) {
                 add(principal, newBytes);
                 claims.add(new GroupRecord.GroupClaimed(name, new GroupClaim(principal, term)));
