@@ -57,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HeldCallsTest {
     private static final Pattern SELECTED = Pattern.compile(System.getProperty("balsa.held.rounds", ""));
     /** Below the 10 s after which a broker closes stalled connections anyway. Clients may retry meanwhile. */
-    private static final Duration PATIENCE = Duration.ofSeconds(8);
+    private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
     private static final String WITHOUT_LOGIN = "127.0.0.1 (not logged in)";
     private static final List<String> PAGES = List.of(
@@ -199,7 +199,7 @@ class HeldCallsTest {
         try (Holding holding = new Holding(round.port(), round.user(), authorization)) {
             round.attack().run(holding);
             long heldNanos = System.nanoTime();
-            failures.addAll(visit(visits, PATIENCE, threads));
+            failures.addAll(visit(visits, TIMEOUT, threads));
             long servedNanos = System.nanoTime();
             // Only now, to show that the others were served while the client still held its calls.
             ToLongFunction<Holding> held = round.held();
@@ -208,7 +208,7 @@ class HeldCallsTest {
                 failures.add("the attack holds only " + open);
             }
             var named = new AtomicReference<>("");
-            failures.addAll(eventually("the limits name the holder", PATIENCE, () -> {
+            failures.addAll(eventually("the limits name the holder", TIMEOUT, () -> {
                 List<BrokerLimit> limits = heldBy(round, broker);
                 named.set(limits.stream()
                         .map(limit -> limit.getName() + " " + limit.getHolderUsed() + "/" + limit.getMax())
@@ -249,20 +249,20 @@ class HeldCallsTest {
                 .toList();
     }
 
-    private static List<String> visit(Map<String, ThrowingRunnable> visits, Duration patience, ExecutorService threads)
+    private static List<String> visit(Map<String, ThrowingRunnable> visits, Duration timeout, ExecutorService threads)
             throws Exception {
         return join(visits.entrySet().stream()
-                .map(visit -> threads.submit(() -> eventually(visit.getKey(), patience, visit.getValue())))
+                .map(visit -> threads.submit(() -> eventually(visit.getKey(), timeout, visit.getValue())))
                 .toList());
     }
 
     /** Returns the last failure, if no attempt has succeeded in time. */
-    private static List<String> eventually(String name, Duration patience, ThrowingRunnable attempt) {
+    private static List<String> eventually(String name, Duration timeout, ThrowingRunnable attempt) {
         var last = new AtomicReference<>("no response");
         try {
             await().pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(100))
-                    .atMost(patience)
+                    .atMost(timeout)
                     .dontCatchUncaughtExceptions()
                     .until(() -> {
                         try {
