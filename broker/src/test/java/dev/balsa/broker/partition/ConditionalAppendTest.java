@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceWrite;
@@ -157,6 +158,7 @@ class ConditionalAppendTest {
                 /* acceptsUnknownProducer= */ false,
                 OptionalLong.of(expectedOffset),
                 batch.isTransactional() ? fixture.coordinator.forWrite(fixture.replica) : null,
+                FairShares.ANONYMOUS,
                 produced));
         return produced;
     }
