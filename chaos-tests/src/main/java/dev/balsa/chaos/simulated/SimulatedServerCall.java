@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The server side of a simulated gRPC call. */
 final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements SimulatedConnection.End {
+    /** Names the user of a call, in place of a login. Only simulated servers know this header. */
+    static final Metadata.Key<String> USER = Metadata.Key.of("simulated-user", Metadata.ASCII_STRING_MARSHALLER);
+
     private final SimulatedNetwork network;
     private final SimulatedProcess process;
     private final ServerMethodDefinition<Q, S> definition;
@@ -94,7 +97,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
     }
 
     private Listener<Q> startHandler(Metadata headers) {
-        String user = headers.get(BlockingClient.USER);
+        String user = headers.get(USER);
         var handler = definition.getServerCallHandler();
         return user == null
                 ? handler.startCall(this, headers)

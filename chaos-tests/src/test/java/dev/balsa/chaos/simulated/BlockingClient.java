@@ -70,9 +70,6 @@ import java.util.Map;
  * other requests, create a generated stub on {@link #channel}.
  */
 public final class BlockingClient {
-    /** Names the user of a call, in place of a login. Only simulated servers know this header. */
-    static final Metadata.Key<String> USER = Metadata.Key.of("simulated-user", Metadata.ASCII_STRING_MARSHALLER);
-
     private final ScriptedCluster cluster;
     private final Channel channel;
 
@@ -89,7 +86,7 @@ public final class BlockingClient {
     /** Returns a client whose calls have this user's principal, without a login. */
     public BlockingClient as(String user) {
         Metadata headers = new Metadata();
-        headers.put(USER, user);
+        headers.put(SimulatedServerCall.USER, user);
         return new BlockingClient(
                 cluster, ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)));
     }
