@@ -123,7 +123,10 @@ class BrokerLimit(_message.Message):
     rejections: int
     level: str
     remedy: str
-    def __init__(self, *, name: str | None = ..., unit: str | None = ..., used: int | None = ..., max: int | None = ..., rejections: int | None = ..., level: str | None = ..., remedy: str | None = ...) -> None: ...
+    evictions: int
+    holder: str
+    holder_used: int
+    def __init__(self, *, name: str | None = ..., unit: str | None = ..., used: int | None = ..., max: int | None = ..., rejections: int | None = ..., level: str | None = ..., remedy: str | None = ..., evictions: int | None = ..., holder: str | None = ..., holder_used: int | None = ...) -> None: ...
 
 class ListDataDirectoriesRequest(_message.Message):
     broker_id: int

@@ -56,6 +56,18 @@ class GetPrincipalResponse(_message.Message):
     acls_enforced: bool
     def __init__(self, *, principal: str | None = ..., restricted: bool | None = ..., acls_enforced: bool | None = ...) -> None: ...
 
+class CloseConnectionsRequest(_message.Message):
+    principal: str
+    host: str
+    no_forward: bool
+    def __init__(self, *, principal: str | None = ..., host: str | None = ..., no_forward: bool | None = ...) -> None: ...
+
+class CloseConnectionsResponse(_message.Message):
+    connections: int
+    calls: int
+    missing_brokers: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, *, connections: int | None = ..., calls: int | None = ..., missing_brokers: _t.Iterable[int] | None = ...) -> None: ...
+
 class ListClientsRequest(_message.Message):
     listener: str
     no_forward: bool
