@@ -72,19 +72,18 @@ public final class LoginSession {
         if (login.state() != Future.State.SUCCESS) {
             recent = new LruMap<>(MAX_HEADERS);
         }
-        return login.handle((principal, thrown) -> {
-                    if (thrown == null) {
-                        hasLoggedIn = true;
-                        return CompletableFuture.completedFuture(principal);
-                    }
+        return login.thenApply(principal -> {
+                    hasLoggedIn = true;
+                    return principal;
+                })
+                .exceptionallyCompose(thrown -> {
                     Failure failure = Futures.failure(thrown);
                     // Established clients behind a proxy must outlast the guesses of another, so they get to retry.
-                    return Futures.<Principal>failed(
+                    return Futures.failed(
                             hasLoggedIn && failure.reason() == ErrorReason.TOO_MANY_FAILED_LOGINS
                                     ? Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, failure.message())
                                     : failure);
-                })
-                .thenCompose(result -> result);
+                });
     }
 
     /**

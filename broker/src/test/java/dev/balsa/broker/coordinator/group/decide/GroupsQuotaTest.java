@@ -291,7 +291,7 @@ class GroupsQuotaTest {
     }
 
     @Test
-    void roundThatTheLogRejectsCountsToNobody() throws FailureException {
+    void roundThatTheLogRejectsCountsToNoHolder() throws FailureException {
         coordinator.handle(commit(0, 1), "User:greedy");
         var lost = new DecisionRound(SMALL, coordinator.quota, coordinator.state, coordinator.topics, 2_000);
         lost.add(commit(1, 1), "User:other");
