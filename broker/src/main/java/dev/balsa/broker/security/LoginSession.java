@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The logins of one connection. It remembers its recent headers, so that guesses on other connections do not throttle
- * it. A header that is not known to be valid makes it forget them, since a client that shares the connection through a proxy could otherwise test
- * any number of guesses against them. Thread-safe.
+ * it. A header that is not known to be valid makes it forget them, since a client that shares the connection through a
+ * proxy could otherwise test any number of guesses against them. Thread-safe.
  */
 public final class LoginSession {
     private record Recent(long keysVersion, CompletableFuture<Principal> login) {}

@@ -153,8 +153,8 @@ public final class Connection {
     }
 
     /**
-     * Prepares a call that is unsafe to abandon. A proxy needs time, or failed calls, to notice a frozen broker, so this
-     * waits until it responds to a whole round of probes, or for 6 s. Does nothing outside single-address mode.
+     * Prepares a call that is unsafe to abandon. A proxy needs time, or failed calls, to notice a frozen broker, so
+     * this waits until it responds to a whole round of probes, or for 6 s. Does nothing outside single-address mode.
      */
     public void awaitHealthyProxy(MethodDescriptor<?, ?> method, long timeoutMs) throws InterruptedException {
         if (!mayBeProxy || CallProfile.isRepeatable(method)) {

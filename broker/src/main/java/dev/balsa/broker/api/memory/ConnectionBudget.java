@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shares the client connections of the gRPC and Kafka listeners. Thread-safe.
  *
- * <p>A connection's holder is unknown until its first request, so a full broker still accepts a few. At that request, it
- * replaces a connection of the largest holder, enters the reserve for administrators, or is rejected.
+ * <p>A connection's holder is unknown until its first request, so a full broker still accepts a few. At that request,
+ * it replaces a connection of the largest holder, enters the reserve for administrators, or is rejected.
  */
 public final class ConnectionBudget {
     /** The connections beyond the limit for clients that have not logged in yet. */
