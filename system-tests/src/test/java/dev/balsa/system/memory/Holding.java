@@ -130,19 +130,22 @@ final class Holding implements AutoCloseable {
         }
     }
 
-    /** Counts the HTTP/1.1 connections that the broker has not closed, up to a limit. Reads their responses. */
+    /**
+     * Counts the HTTP/1.1 connections that are open, up to a limit, and reads their responses. Those that the broker
+     * has asked to close count too, since it does so only once the attack has crowded the listener.
+     */
     long openHttp1Connections() {
         return sockets.reversed().stream()
-                .filter(Holding::isOpen)
+                .filter(Holding::wasHeld)
                 .limit(PLAIN_CONNECTIONS)
                 .count();
     }
 
-    private static boolean isOpen(Socket socket) {
+    private static boolean wasHeld(Socket socket) {
         try {
             socket.setSoTimeout(1);
-            socket.getInputStream().readAllBytes();
-            return false;
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1)
+                    .contains("\r\nConnection: close\r\n");
         } catch (IOException e) {
             return e instanceof SocketTimeoutException;
         }
