@@ -20,7 +20,10 @@ export const limitTable = ({ showsBroker }) =>
       { label: 'Used', class: 'number', cell: (limit) => amount(limit.used, limit) },
       { label: 'Maximum', class: 'number', cell: (limit) => amount(limit.max, limit) },
       { label: 'Rejections', class: 'number', cell: ({ rejections }) => count(rejections) },
-      { label: 'Largest holder', cell: (limit) => (limit.holder ? `${limit.holder}: ${amount(limit.holderUsed, limit)}` : '') },
+      {
+        label: 'Largest holder',
+        cell: (limit) => (limit.holder ? `${limit.holder}: ${amount(limit.holderUsed, limit)}` : ''),
+      },
     ].filter(Boolean),
     LIMITS_PER_PAGE,
   );
