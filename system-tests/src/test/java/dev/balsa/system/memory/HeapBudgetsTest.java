@@ -52,6 +52,8 @@ class HeapBudgetsTest {
             Limit.QUEUES,
             Limit.QUEUE_PARTITIONS,
             Limit.HTTP_CALLS,
+            Limit.SUBSCRIPTIONS,
+            Limit.LOGINS,
             Limit.HEAP);
 
     /**

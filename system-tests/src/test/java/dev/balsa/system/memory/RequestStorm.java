@@ -1,5 +1,8 @@
 package dev.balsa.system.memory;
 
+import java.util.stream.Collectors;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
+import org.apache.kafka.common.requests.AbstractResponse;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.MethodDescriptor;
@@ -184,7 +187,13 @@ final class RequestStorm implements AutoCloseable {
         KafkaSocket pooled = kafka.poll();
         KafkaSocket socket = pooled == null ? new KafkaSocket(kafkaPort) : pooled;
         try {
-            Set<Errors> errors = socket.call(frame).errorCounts().keySet();
+            AbstractResponse response = socket.call(frame);
+            // Kafka's own count throws if the response repeats a resource, as it does for a request that repeats one.
+            Set<Errors> errors = response instanceof AlterConfigsResponse altered
+                    ? altered.data().responses().stream()
+                            .map(resource -> Errors.forCode(resource.errorCode()))
+                            .collect(Collectors.toSet())
+                    : response.errorCounts().keySet();
             errors.forEach(error -> outcomes.merge("Kafka " + error, 1, Integer::sum));
             if (errors.contains(Errors.UNKNOWN_SERVER_ERROR)) {
                 violations.add(key + ": " + errors);
