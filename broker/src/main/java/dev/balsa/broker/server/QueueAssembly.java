@@ -126,7 +126,9 @@ final class QueueAssembly {
         deadLetters = writer;
         context.monitors().healthChecks.add(writer.healthCheck());
 
-        var sessions = new ShareSessions(context.heap().account(HeapUse.SHARE_SESSIONS));
+        var sessions = new ShareSessions(
+                context.heap().account(HeapUse.SHARE_SESSIONS),
+                context.settings().authorization().isEnabled());
         context.monitors().limits.add(() -> List.of(sessions.usage()));
         var lastDeliveries =
                 new LastDeliveries(context.brokerId(), sessions, deliveryPeers, clock, threads::scheduleUnlessStopped);

@@ -1,8 +1,5 @@
 package dev.balsa.system.memory;
 
-import java.util.stream.Collectors;
-import org.apache.kafka.common.requests.AlterConfigsResponse;
-import org.apache.kafka.common.requests.AbstractResponse;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.MethodDescriptor;
@@ -32,10 +29,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
 
 /** Sends the largest requests over gRPC, HTTP and the Kafka protocol, and checks that every rejection is named. */
 final class RequestStorm implements AutoCloseable {

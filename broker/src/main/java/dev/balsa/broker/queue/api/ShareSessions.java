@@ -41,10 +41,15 @@ public final class ShareSessions {
     private final HeapAccount account;
     private final Map<ShareMember, Cached> sessions = new HashMap<>();
     private final FairShares principals = new FairShares();
+    private final boolean hasAuthorization;
     private long rejections;
 
-    /** @param account new sessions may fill half of it, and established ones the rest */
-    public ShareSessions(HeapAccount account) {
+    /**
+     * @param account new sessions may fill half of it, and established ones the rest
+     * @param hasAuthorization if false, no share limits anonymous clients
+     */
+    public ShareSessions(HeapAccount account, boolean hasAuthorization) {
+        this.hasAuthorization = hasAuthorization;
         this.account = account;
     }
 
@@ -126,8 +131,8 @@ public final class ShareSessions {
         return iteration;
     }
 
-    private static String holder(ShareMember key) {
-        return Holder.of(key.principal(), "").name();
+    private String holder(ShareMember key) {
+        return hasAuthorization ? Holder.of(key.principal(), "").name() : key.principal();
     }
 
     private static long sizeBytes(int partitions) {

@@ -44,7 +44,7 @@ class LastDeliveriesTest {
     private final class Broker {
         final int id;
         final HeapAccount account = HeapAccount.fixed(1 << 20);
-        final ShareSessions sessions = new ShareSessions(account);
+        final ShareSessions sessions = new ShareSessions(account, true);
         final ShareSessions.Connection connection = new ShareSessions.Connection();
         final LastDeliveries deliveries;
         int epoch;

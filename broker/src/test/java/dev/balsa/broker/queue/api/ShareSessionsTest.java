@@ -29,7 +29,7 @@ class ShareSessionsTest {
     private static final Partition FIRST = new Partition(TOPIC, 0);
     private static final ShareFetchApi.Bounds BOUNDS = new ShareFetchApi.Bounds(1, 1, /* maxWaitMs= */ 500, false);
 
-    private final ShareSessions sessions = new ShareSessions(HeapAccount.fixed(2 << 20));
+    private final ShareSessions sessions = new ShareSessions(HeapAccount.fixed(2 << 20), true);
     private final Connection connection = new Connection();
 
     private static ShareFetchApi.Request request(String member, int epoch, int partitions) {
