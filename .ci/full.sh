@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests held-calls other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance proxies tutorials security http storage-format monitoring browser
+  memory-tests held-calls-{stranger,tenant} other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds migration-seeds differential examples conformance proxies tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror mirror-versions test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
   pit-{core,runtime,broker})
 
@@ -23,7 +23,7 @@ run_part() {
   case $1 in
     disaster-tests) part_disaster-tests ;;
     *-tests | simulator-mutants) run_tagged_tests "$1" ;;
-    cluster-seeds-* | test-kit-* | applications-* | chaos-mutants-* | pit-*) "part_${1%-*}" "${1##*-}" ;;
+    cluster-seeds-* | held-calls-* | test-kit-* | applications-* | chaos-mutants-* | pit-*) "part_${1%-*}" "${1##*-}" ;;
     *) "part_$1" ;;
   esac
 }
@@ -46,7 +46,7 @@ run_tagged_tests() {
 }
 
 part_held-calls() {
-  run_tests -Pfull -Dgroups=full -Dtest=HeldCallsTest -Dbalsa.test.forks=1
+  run_tests -Pfull -Dgroups=full -Dtest=HeldCallsTest -Dbalsa.test.forks=1 -Dbalsa.held.rounds="$1.un"
 }
 
 part_disaster-tests() {

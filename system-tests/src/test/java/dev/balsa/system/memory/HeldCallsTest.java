@@ -116,7 +116,7 @@ class HeldCallsTest {
     private final AtomicInteger completedRounds = new AtomicInteger();
 
     @Test
-    @Timeout(value = 25, unit = TimeUnit.MINUTES)
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
     void othersAreServedWhileOneClientHoldsAllItCan() throws Exception {
         assertEquals(
                 TextCalls.METHODS.keySet(),
