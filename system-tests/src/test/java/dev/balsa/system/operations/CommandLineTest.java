@@ -282,6 +282,7 @@ class CommandLineTest {
         all(
                 "cluster status",
                 "cluster clients",
+                "cluster disconnect --principal User:absent",
                 "cluster disks",
                 "cluster limits",
                 "cluster elections",
