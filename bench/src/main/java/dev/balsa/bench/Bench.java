@@ -1,5 +1,6 @@
 package dev.balsa.bench;
 
+import dev.balsa.bench.paired.Paired;
 import dev.balsa.bench.compare.ClientRun;
 import dev.balsa.bench.compare.Comparison;
 import dev.balsa.bench.compare.Consume;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Option;
             "  --slow-sync-us N   Add N microseconds to every fsync. Needs gcc."
         },
         subcommands = {
+            Paired.class,
             Builds.class,
             Comparison.class,
             ClientRun.class,

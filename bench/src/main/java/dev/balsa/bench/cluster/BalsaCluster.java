@@ -164,6 +164,16 @@ public final class BalsaCluster implements LogCluster {
                 byWon.getOrDefault(false, 0L));
     }
 
+    /** Adds up, over all brokers, the series whose name and labels start with this text. 0 if there is none. */
+    public double sumOf(String series) {
+        return IntStream.rangeClosed(1, processes.brokers())
+                .mapToObj(this::metrics)
+                .flatMap(String::lines)
+                .filter(line -> line.startsWith(series))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
     /** Returns a broker's metrics in Prometheus's text format. */
     public String metrics(int broker) {
         int port = URI.create("tcp://" + processes.endpoint(broker)).getPort() + HTTP_PORT_OFFSET;

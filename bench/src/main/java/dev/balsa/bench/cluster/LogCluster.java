@@ -10,6 +10,11 @@ public interface LogCluster extends Cluster {
     /** Returns the system's own client. */
     Client client();
 
+    /** Whether acknowledged records may still await writeback, which would slow the next measurement. */
+    default boolean leavesDirtyPages() {
+        return client() == Client.KAFKA;
+    }
+
     /** Returns the leader of each partition, in order; -1 if it has none. */
     List<Integer> leaders(String topic) throws Exception;
 

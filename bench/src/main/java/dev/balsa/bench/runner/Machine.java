@@ -21,6 +21,8 @@ public final class Machine {
 
     /** The last column of {@code /proc/stat} that counts toward the total. */
     private static final int STOLEN_COLUMN = 8;
+    /** User, nice, system, hard and soft interrupts. */
+    private static final int[] BUSY_COLUMNS = {1, 2, 3, 6, 7};
 
     /**
      * Counters of some processes and of the machine.
@@ -74,6 +76,12 @@ public final class Machine {
         String stat = read("self/stat");
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return (Long.parseLong(fields[USER_FIELD + 2]) + Long.parseLong(fields[SYSTEM_FIELD + 2])) / TICKS_PER_SECOND;
+    }
+
+    /** Returns the time for which the cores have run any process, kernel thread or interrupt handler. */
+    public static double busySeconds() {
+        String[] columns = read("stat").split("\\s+", -1);
+        return Arrays.stream(BUSY_COLUMNS).mapToLong(column -> Long.parseLong(columns[column])).sum() / TICKS_PER_SECOND;
     }
 
     public static double ownCpuSeconds() {

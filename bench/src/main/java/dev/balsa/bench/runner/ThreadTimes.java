@@ -16,25 +16,39 @@ import java.util.TreeMap;
  * @param cpuSecondsByName of the threads that still run, by the first 15 characters of the name, with N for a number
  */
 public record ThreadTimes(double seconds, double cpuSeconds, Map<String, Double> cpuSecondsByName) {
-    private static final String COMPILERS = "CN CompilerThre";
+    /** The name of the JIT compilers' threads. */
+    public static final String COMPILERS = "CN CompilerThre";
 
-    /** Measures while the step runs. The processes must outlive it. */
+    /** The counters of some processes at one moment. */
+    public record Start(List<Long> pids, Map<String, String> statByThread, double cpuSeconds, long nanos) {
+        public ThreadTimes untilNow() {
+            return until(start(pids));
+        }
+
+        /** @param end of the same processes */
+        public ThreadTimes until(Start end) {
+            Map<String, Double> byName = new TreeMap<>();
+            end.statByThread.forEach((thread, stat) -> {
+                String earlier = statByThread.get(thread);
+                byName.merge(
+                        stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')')).replaceAll("\\d+", "N"),
+                        Machine.parseCpuSeconds(stat) - (earlier == null ? 0 : Machine.parseCpuSeconds(earlier)),
+                        Double::sum);
+            });
+            return new ThreadTimes((end.nanos - nanos) / 1e9, end.cpuSeconds - cpuSeconds, byName);
+        }
+    }
+
+    /** Begins a period. The processes must outlive it. */
+    public static Start start(List<Long> pids) {
+        return new Start(pids, statByThread(pids), Machine.cpuSeconds(pids), System.nanoTime());
+    }
+
+    /** Measures while the step runs. */
     public static ThreadTimes during(List<Long> pids, Trial.Step step) throws Exception {
-        Map<String, String> before = statByThread(pids);
-        double cpuBefore = Machine.cpuSeconds(pids);
-        long startNanos = System.nanoTime();
+        Start start = start(pids);
         step.run();
-        double seconds = Await.secondsSince(startNanos);
-        double cpuSeconds = Machine.cpuSeconds(pids) - cpuBefore;
-        Map<String, Double> byName = new TreeMap<>();
-        statByThread(pids).forEach((thread, stat) -> {
-            String earlier = before.get(thread);
-            byName.merge(
-                    stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')')).replaceAll("\\d+", "N"),
-                    Machine.parseCpuSeconds(stat) - (earlier == null ? 0 : Machine.parseCpuSeconds(earlier)),
-                    Double::sum);
-        });
-        return new ThreadTimes(seconds, cpuSeconds, byName);
+        return start.untilNow();
     }
 
     private static Map<String, String> statByThread(List<Long> pids) {
