@@ -9,7 +9,8 @@ package dev.balsa.log;
  *     to half of the process's limit
  * @param indexCacheBytes memory per pool for the indexes of closed segments
  * @param indexFlushBytes growth of the active segment after which its index file is rewritten; bounds the recovery scan
- * @param bufferBytes direct memory per pool for the buffers of fetches; the journal's write buffer is a quarter of it
+ * @param bufferBytes direct memory per pool for the buffers of fetches; the buffers for writes are sized in
+ *     proportion to it
  */
 public record SegmentSettings(
         long segmentBytes,
@@ -18,6 +19,9 @@ public record SegmentSettings(
         int indexCacheBytes,
         long indexFlushBytes,
         int bufferBytes) {
+    private static final int DIRECT_APPEND_DIVISOR = 512;
+    private static final int MIN_DIRECT_APPEND_BYTES = 1 << 10;
+
     public static final SegmentSettings DEFAULT = new SegmentSettings(128L << 20, 16 << 10);
 
     public SegmentSettings {
@@ -45,6 +49,14 @@ public record SegmentSettings(
     public SegmentSettings withMemory(int cacheBytes, int directBytes) {
         return new SegmentSettings(
                 segmentBytes, indexIntervalBytes, maxOpenFiles, cacheBytes, indexFlushBytes, directBytes);
+    }
+
+    /**
+     * The size from which an append to a log without readers uses direct I/O: 256 KiB by default. The writer waits for
+     * the disk in each such append, which would make many small ones slow.
+     */
+    public long minDirectAppendBytes() {
+        return Math.max(segmentBytes / DIRECT_APPEND_DIVISOR, MIN_DIRECT_APPEND_BYTES);
     }
 
     /** Divides the open-file and cache limits equally among the pools. */

@@ -15,6 +15,7 @@ package dev.balsa.log;
  * @param scrubbedBytes segment bytes scrubbed
  * @param scrubPasses complete scrub passes
  * @param copiedBytes bytes that lagging replicas copied to segments, bypassing the journal
+ * @param directIoBytes bytes written to segments with direct I/O
  */
 public record StoreStats(
         long frames,
@@ -28,4 +29,5 @@ public record StoreStats(
         long memoryBytes,
         long scrubbedBytes,
         long scrubPasses,
-        long copiedBytes) {}
+        long copiedBytes,
+        long directIoBytes) {}

@@ -1,7 +1,6 @@
 package dev.balsa.bench.store;
 
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ForwardingFileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.log.io.NioFileIo;
@@ -15,20 +14,8 @@ final class CountingFileIo extends ForwardingFileIo {
     final AtomicLong bytes = new AtomicLong();
     final AtomicLong syncs = new AtomicLong();
 
-    private final FileIo disk;
-
     CountingFileIo() {
-        this(new NioFileIo());
-    }
-
-    private CountingFileIo(FileIo disk) {
-        super(disk);
-        this.disk = disk;
-    }
-
-    @Override
-    public FileHandle openDirect(Path path) throws IOException {
-        return wrap(path, disk.openDirect(path));
+        super(new NioFileIo());
     }
 
     @Override

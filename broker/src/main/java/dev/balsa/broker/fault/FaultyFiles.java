@@ -24,6 +24,15 @@ public final class FaultyFiles extends ForwardingFileIo {
         }
     }
 
+    /**
+     * Uses direct I/O only for segments. The journal overwrites allocated blocks, so its direct writes would survive a
+     * simulated power cut without an fsync, and hide a missing one. A segment grows, and loses its unsynced size.
+     */
+    @Override
+    public FileHandle openDirect(Path path) throws IOException {
+        return path.toString().endsWith(".log") ? super.openDirect(path) : open(path);
+    }
+
     @Override
     protected FileHandle wrap(Path path, FileHandle file) {
         return new ForwardingFileHandle(file) {

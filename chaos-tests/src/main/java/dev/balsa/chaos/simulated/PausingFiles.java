@@ -132,6 +132,11 @@ final class PausingFiles implements FileIo {
         }
 
         @Override
+        public boolean isDirect() {
+            return file.isDirect();
+        }
+
+        @Override
         public void dropPageCache() throws IOException {
             file.dropPageCache();
         }

@@ -185,7 +185,7 @@ public final class EntryFrame {
                 entry.kind(),
                 baseOffset(entry),
                 offsetCount(entry),
-                (int) INT.get(entry.frame(), PAYLOAD_CHECKSUM_AT),
+                payloadChecksum(entry),
                 appendTimeMs(entry),
                 maxTimestampMs(entry));
     }
@@ -214,6 +214,15 @@ public final class EntryFrame {
 
     public static long maxTimestampMs(Entry entry) {
         return (long) LONG.get(entry.frame(), MAX_TIMESTAMP_AT);
+    }
+
+    /** The position in the frame from which on {@link #payloadChecksum} covers all bytes. */
+    public static int payloadChecksumFrom(Entry entry) {
+        return entry.kind() == EntryKind.DATA ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
+    }
+
+    public static int payloadChecksum(Entry entry) {
+        return (int) INT.get(entry.frame(), PAYLOAD_CHECKSUM_AT);
     }
 
     /** The payload, read-only, without copying. */

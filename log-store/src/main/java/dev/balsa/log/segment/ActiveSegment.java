@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +18,13 @@ final class ActiveSegment {
     private final Path path;
     private final long number;
     private final SegmentStats stats;
+    private final SegmentOutput output;
 
     /** Held while there are unsynced bytes, so that an fsync error reaches the descriptor that wrote them. */
     private OpenFiles.@Nullable Lease unforced;
 
     /** Running checksum of the file; null unless this object has written all of it. */
-    private @Nullable CRC32C checksum;
+    private @Nullable RunningChecksum checksum;
 
     /** The part of the file that an index file on disk covers. */
     private long indexedPosition;
@@ -32,27 +32,28 @@ final class ActiveSegment {
     /** File size found after a crash; 0 if there are no leftover bytes to overwrite. */
     private long leftoverFileBytes;
 
-    private ActiveSegment(SegmentDirectory directory, Path path, SegmentStats stats) {
+    private ActiveSegment(SegmentDirectory directory, Path path, SegmentStats stats, SegmentOutput output) {
         this.directory = directory;
         this.path = path;
         this.number = SegmentNames.number(path);
         this.stats = stats;
+        this.output = output;
         directory.activePath = path;
     }
 
     /** Creates the file of a new segment and writes its header. */
     static ActiveSegment create(SegmentDirectory directory, long number, SegmentHeader header) throws IOException {
         Path path = directory.log(number);
-        ActiveSegment segment =
-                new ActiveSegment(directory, path, new SegmentStats(header, directory.settings.indexIntervalBytes()));
-        boolean exists = segment.claimLeftovers();
+        boolean exists = directory.leftovers.claim(path);
+        ActiveSegment segment = overLeftovers(
+                directory, path, new SegmentStats(header, directory.settings.indexIntervalBytes()), exists);
         if (!exists) {
             // A failed attempt, for example on a full disk, may have left a partial file with this name.
             directory.delete(path);
         }
         OpenFiles.Lease file = exists ? directory.lease(path) : directory.create(path);
         segment.unforced = file;
-        segment.checksum = new CRC32C();
+        segment.checksum = new RunningChecksum(header.encode());
         boolean written = false;
         try {
             segment.write(file.handle(), header.encode(), 0);
@@ -68,37 +69,44 @@ final class ActiveSegment {
     /** Reopens an existing file; {@code indexedPosition} is the extent of its index file. */
     static ActiveSegment reopened(SegmentDirectory directory, Path path, SegmentStats stats, long indexedPosition)
             throws IOException {
-        ActiveSegment segment = new ActiveSegment(directory, path, stats);
+        ActiveSegment segment = overLeftovers(directory, path, stats, directory.leftovers.claim(path));
         segment.indexedPosition = indexedPosition;
-        segment.claimLeftovers();
         return segment;
     }
 
-    /** Returns whether a crash left data beyond the checkpoint in this file. */
-    private boolean claimLeftovers() throws IOException {
-        if (!directory.leftovers.claim(path)) {
-            return false;
+    /** Continues a repaired segment with its rebuilt statistics. */
+    static ActiveSegment repaired(SegmentDirectory directory, ActiveView segment, SegmentStats stats) {
+        return new ActiveSegment(directory, segment.path(), stats, segment.output());
+    }
+
+    /** @param hasLeftovers whether a crash left data beyond the checkpoint in this file */
+    private static ActiveSegment overLeftovers(
+            SegmentDirectory directory, Path path, SegmentStats stats, boolean hasLeftovers) throws IOException {
+        long leftoverBytes = 0;
+        if (hasLeftovers) {
+            try (OpenFiles.Lease file = directory.lease(path)) {
+                leftoverBytes = file.handle().size();
+            }
         }
-        try (OpenFiles.Lease file = directory.lease(path)) {
-            leftoverFileBytes = file.handle().size();
-        }
-        return true;
+        SegmentOutput output = new SegmentOutput(directory, path, Math.max(stats.position(), leftoverBytes));
+        ActiveSegment segment = new ActiveSegment(directory, path, stats, output);
+        segment.leftoverFileBytes = leftoverBytes;
+        return segment;
     }
 
     /** Truncates crash leftovers after the last entry, unless the journal may reference them. */
     void truncateLeftovers() throws IOException {
         if (leftoverFileBytes > stats.position() && !directory.keepsDirectEntries) {
-            truncateToEnd();
+            output.truncate(writable(), stats.position());
         }
         leftoverFileBytes = 0;
     }
 
-    /** Truncates the file after the last entry, removing direct writes that were never committed. */
-    void truncateToEnd() throws IOException {
-        FileHandle file = writable();
-        if (file.size() > stats.position()) {
-            file.truncate(stats.position());
-        }
+    /** Gives the file its final size, removing padding and direct-to-segment entries that were never committed. */
+    void seal() throws IOException {
+        // The journal thread may still write entries that a cancelled copy has appended already.
+        output.stopDirectIo();
+        output.truncate(writable(), stats.position());
     }
 
     /** Counts the entries from {@code from} on that belong in this segment. */
@@ -115,30 +123,31 @@ final class ActiveSegment {
 
     void append(List<Entry> entries) throws IOException {
         FileHandle file = writable();
-        boolean written = false;
-        try {
-            EntryWriter.write(
-                    entries,
-                    stats.position(),
-                    directory.pool.writeBuffers,
-                    (bytes, position) -> write(file, bytes, position));
-            written = true;
-        } finally {
-            if (!written) {
-                // A retry rewrites bytes that the running checksum already includes.
-                checksum = null;
-            }
-        }
-        entries.forEach(stats::add);
+        EntryWriter.Target target = usesDirectIo(entries)
+                ? (bytes, position) -> output.writeDirect(file, bytes, position)
+                : (bytes, position) -> write(file, bytes, position);
+        EntryWriter.write(entries, stats.position(), directory.pool.writeBuffers, target);
+        adopt(entries);
     }
 
-    /** Adds entries that a {@link DirectSegmentWriter} has already written after the last one. */
+    private boolean usesDirectIo(List<Entry> entries) {
+        if (!directory.prefersDirectIo() || directory.hasBacklog) {
+            return false;
+        }
+        long bytes = 0;
+        for (Entry entry : entries) {
+            bytes += entry.sizeBytes();
+        }
+        return bytes >= directory.settings.minDirectAppendBytes();
+    }
+
+    /** Adds entries that are already in the file after the last one, as a {@link DirectSegmentWriter} leaves them. */
     void adopt(List<Entry> entries) throws IOException {
         writable();
-        CRC32C crc = checksum;
+        RunningChecksum crc = checksum;
         for (Entry entry : entries) {
             if (crc != null) {
-                crc.update(entry.frame());
+                crc.add(entry);
             }
             stats.add(entry);
         }
@@ -180,6 +189,12 @@ final class ActiveSegment {
         }
     }
 
+    /** Releases the file and the memory of a log that is closing. */
+    void release() throws IOException {
+        output.forgetLastBlock();
+        close();
+    }
+
     /** Whether the index file lags by at least this many bytes. */
     boolean isIndexBehind(long bytes) {
         return !isCorrupt() && stats.position() - indexedPosition >= bytes;
@@ -203,7 +218,7 @@ final class ActiveSegment {
 
     /** The summary of the closed segment, including the file checksum. */
     SegmentSummary finalSummary() throws IOException {
-        int crc = checksum == null ? readChecksum() : (int) checksum.getValue();
+        int crc = checksum == null ? readChecksum() : checksum.value();
         return stats.summary().withFile(stats.position(), crc);
     }
 
@@ -223,6 +238,7 @@ final class ActiveSegment {
     ActiveView view() {
         return new ActiveView(
                 path,
+                output,
                 stats.header(),
                 stats.lastIndex(),
                 stats.nextOffset(),
@@ -274,9 +290,6 @@ final class ActiveSegment {
     }
 
     private void write(FileHandle file, ByteBuffer bytes, long at) throws IOException {
-        if (checksum != null) {
-            checksum.update(bytes.duplicate());
-        }
-        file.write(padToBlock(bytes, at), at);
+        output.write(file, padToBlock(bytes, at), at);
     }
 }

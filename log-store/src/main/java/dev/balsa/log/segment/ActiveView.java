@@ -7,10 +7,12 @@ import java.util.List;
 /**
  * An immutable view of the active segment after one append.
  *
+ * @param output performs all writes to the file
  * @param rowCount rows of {@code index} visible in this view; the writer appends more
  */
 record ActiveView(
         Path path,
+        SegmentOutput output,
         SegmentHeader header,
         long lastIndex,
         long nextOffset,

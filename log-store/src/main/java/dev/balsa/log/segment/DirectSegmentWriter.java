@@ -3,18 +3,21 @@ package dev.balsa.log.segment;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes uncommitted entries to their final position in the active segment, which depends only on the preceding
  * entries. The log ignores them until it {@linkplain SegmentedLog#adopt adopts} them, and recovery does unless the
- * journal references them. Used by one thread, which need not be the log's writer.
+ * journal references them. Used by one thread at a time, which need not be the log's writer.
  */
 public final class DirectSegmentWriter implements AutoCloseable {
     private final SegmentDirectory directory;
     private final long segmentNumber;
     private final OpenFiles.Lease file;
+    private final SegmentOutput output;
+    private final boolean prefersDirectIo;
     private RollPolicy policy;
     private long nextIndex;
 
@@ -23,6 +26,8 @@ public final class DirectSegmentWriter implements AutoCloseable {
         this.directory = directory;
         this.segmentNumber = end.segmentNumber();
         this.file = directory.lease(segment.path());
+        this.output = segment.output();
+        this.prefersDirectIo = directory.prefersDirectIo();
         this.policy = new RollPolicy(
                 end.filePosition(),
                 end.lastKind(),
@@ -73,11 +78,24 @@ public final class DirectSegmentWriter implements AutoCloseable {
         if (!skip(entries)) {
             return null;
         }
-        EntryWriter.write(entries, position, directory.pool.writeBuffers, file.handle()::write);
+        EntryWriter.write(entries, position, directory.pool.writeBuffers, this::write);
         return new EntryRefs(
                 segmentNumber,
                 position,
                 entries.stream().map(EntryFrame::header).toList());
+    }
+
+    private void write(ByteBuffer bytes, long position) throws IOException {
+        if (prefersDirectIo) {
+            output.writeDirect(file.handle(), bytes, position);
+        } else {
+            output.write(file.handle(), bytes, position);
+        }
+    }
+
+    /** Whether {@link #write(List)} tries direct I/O, and so waits for the disk. */
+    public boolean prefersDirectIo() {
+        return prefersDirectIo;
     }
 
     /** Starts asynchronous writeback, to shorten the next {@link #force}. */

@@ -10,7 +10,7 @@ import java.util.List;
 final class EntryWriter {
     private EntryWriter() {}
 
-    /** Receives bytes and their file position. */
+    /** Receives bytes and their file position, in a buffer that suits {@link SegmentOutput#writeDirect}. */
     @FunctionalInterface
     interface Target {
         void write(ByteBuffer bytes, long position) throws IOException;

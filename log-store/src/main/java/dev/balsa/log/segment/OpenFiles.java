@@ -21,7 +21,7 @@ final class OpenFiles {
     private final FileIo io;
     private final int maxOpen;
 
-    private record Key(SegmentDirectory owner, Path path) {}
+    private record Key(SegmentDirectory owner, Path path, boolean isDirect) {}
 
     private final Map<Key, OpenFile> files = new HashMap<>();
     /** Lets a log close without visiting the files of all others. */
@@ -78,23 +78,40 @@ final class OpenFiles {
 
     /** Opens an existing file, or uses it if it is open already. */
     Lease lease(SegmentDirectory owner, Path path) throws IOException {
-        Key key = new Key(owner, path);
+        Key key = new Key(owner, path, /* isDirect= */ false);
         Lease cached = leaseCached(key);
         // Opened outside the lock: one slow disk access must not stop every reader.
         return cached != null ? cached : add(key, io.open(path));
     }
 
+    /** As {@link #lease}, for a second descriptor that writes with direct I/O. */
+    Lease leaseDirect(SegmentDirectory owner, Path path) throws IOException {
+        Key key = new Key(owner, path, /* isDirect= */ true);
+        Lease cached = leaseCached(key);
+        return cached != null ? cached : add(key, io.openDirect(path));
+    }
+
     /** Creates a file that must not exist. */
     Lease create(SegmentDirectory owner, Path path) throws IOException {
         invalidate(owner, path);
-        return add(new Key(owner, path), io.create(path));
+        return add(new Key(owner, path, /* isDirect= */ false), io.create(path));
     }
 
     /** Must be called before a file is deleted or replaced, since its name will then refer to another file. */
     void invalidate(SegmentDirectory owner, Path path) throws IOException {
+        invalidate(new Key(owner, path, /* isDirect= */ false));
+        invalidateDirect(owner, path);
+    }
+
+    /** Releases only the descriptor for direct I/O. */
+    void invalidateDirect(SegmentDirectory owner, Path path) throws IOException {
+        invalidate(new Key(owner, path, /* isDirect= */ true));
+    }
+
+    private void invalidate(Key key) throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            OpenFile file = files.get(new Key(owner, path));
+            OpenFile file = files.get(key);
             if (file != null) {
                 invalidate(file, unused);
             }

@@ -29,6 +29,9 @@ final class SegmentDirectory {
     /** Whether written data is expected to be read, and should stay in the page cache. */
     volatile boolean servesReaders = true;
 
+    /** Whether so much waits for the writer that it should not wait for the disk in each append. Writer only. */
+    boolean hasBacklog;
+
     /** The file of the active segment, which the writer and tailing consumers use. */
     volatile @Nullable Path activePath;
 
@@ -58,6 +61,16 @@ final class SegmentDirectory {
     /** Opens an existing file, or uses it if it is open already. */
     OpenFiles.Lease lease(Path file) throws IOException {
         return invalidateIfClosed(pool.files.lease(this, file));
+    }
+
+    /** As {@link #lease}, for writes with direct I/O. */
+    OpenFiles.Lease leaseDirect(Path file) throws IOException {
+        return invalidateIfClosed(pool.files.leaseDirect(this, file));
+    }
+
+    /** Whether large writes should use direct I/O, since nobody is expected to read them. */
+    boolean prefersDirectIo() {
+        return !servesReaders;
     }
 
     private OpenFiles.Lease invalidateIfClosed(OpenFiles.Lease lease) throws IOException {

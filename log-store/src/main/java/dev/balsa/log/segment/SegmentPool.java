@@ -4,18 +4,25 @@ import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
 import java.io.IOException;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Resources shared by all segmented logs of a data directory, so that thousands of logs stay cheap: open files, I/O
  * buffers and cached indexes. Thread-safe.
  */
 public final class SegmentPool implements AutoCloseable {
+    /** The writes to different logs that can run at once without allocating a buffer, beside the segment writer's. */
+    public static final int PARALLEL_WRITES = 8;
+
     private static final int READ_BUFFER_BYTES = 256 << 10;
     private static final int SPARE_READ_BUFFERS = 8;
 
     private static final int MIN_WRITE_BUFFER_BYTES = 64 << 10;
     private static final int MAX_WRITE_BUFFER_BYTES = 1 << 20;
-    private static final int SPARE_WRITE_BUFFERS = 2;
+    /** A write buffer is this many times smaller than the buffer memory, but at least a quarter of its maximum. */
+    private static final int WRITE_BUFFER_DIVISOR = 16;
+
+    private static final int LAST_BLOCKS_DIVISOR = 8;
 
     final FileIo io;
     final SegmentSettings settings;
@@ -25,6 +32,8 @@ public final class SegmentPool implements AutoCloseable {
 
     final FetchBufferPool fetchBuffers;
     final BufferPool writeBuffers;
+    final LastBlocks lastBlocks;
+    final LongAdder directIoBytes = new LongAdder();
 
     final UnforcedLogs unforced;
 
@@ -39,8 +48,11 @@ public final class SegmentPool implements AutoCloseable {
         this.unforced = new UnforcedLogs(maxUnforcedLogs);
         this.settings = settings;
         this.fetchBuffers = new FetchBufferPool(settings.bufferBytes());
-        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, MAX_WRITE_BUFFER_BYTES);
-        this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, SPARE_WRITE_BUFFERS);
+        int maxWriteBytes = Math.clamp(
+                settings.bufferBytes() / WRITE_BUFFER_DIVISOR, MAX_WRITE_BUFFER_BYTES / 4, MAX_WRITE_BUFFER_BYTES);
+        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, maxWriteBytes);
+        this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, PARALLEL_WRITES + 1);
+        this.lastBlocks = new LastBlocks(settings.bufferBytes() / LAST_BLOCKS_DIVISOR / FileIo.BLOCK_BYTES);
         this.files = new OpenFiles(io, settings.maxOpenFiles());
         this.indexes = new IndexCache(settings.indexCacheBytes());
     }
@@ -51,6 +63,11 @@ public final class SegmentPool implements AutoCloseable {
      */
     public void forceExcess(ParallelIo syncs) throws IOException {
         unforced.forceExcess(syncs);
+    }
+
+    /** The bytes of entries that were written with direct I/O. */
+    public long directIoBytes() {
+        return directIoBytes.sum();
     }
 
     /** Closes every file. Close the pool's logs first. */

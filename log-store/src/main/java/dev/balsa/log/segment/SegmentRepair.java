@@ -41,10 +41,10 @@ final class SegmentRepair {
         try (OpenFiles.Lease lease = directory.lease(range.file())) {
             FileHandle file = lease.handle();
             if (includesHeader) {
-                file.write(segment.header().encode(), 0);
+                write(segment, file, segment.header().encode(), 0);
             }
             for (Entry entry : entries) {
-                file.write(ByteBuffer.wrap(entry.frame()), at);
+                write(segment, file, ByteBuffer.wrap(entry.frame()), at);
                 at += entry.sizeBytes();
             }
             if (isEndOpen && isComplete) {
@@ -56,6 +56,13 @@ final class SegmentRepair {
                 ? null
                 : new CorruptRange(
                         range.file(), end, Math.max(end, range.endPosition()), next, range.lastIndex(), range.cause());
+    }
+
+    private static void write(ReadableSegment segment, FileHandle file, ByteBuffer bytes, long at) throws IOException {
+        switch (segment) {
+            case ActiveView active -> active.output().write(file, bytes, at);
+            case ClosedSegment _ -> file.write(bytes, at);
+        }
     }
 
     /** Returns the segment with its file length after a repair. */

@@ -99,7 +99,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Appends contiguous committed entries to the page cache, rolling as needed.
+     * Appends contiguous committed entries, rolling as needed.
      *
      * @throws IOException after a partial write; {@link #end} shows the progress, and the rest may be retried
      * @throws IllegalArgumentException if the entries do not continue the log
@@ -308,9 +308,14 @@ public final class SegmentedLog implements AutoCloseable {
         return view.end();
     }
 
-    /** Sets whether written data stays in the page cache after {@link #force}. Writer only. */
+    /** If false, large writes bypass the page cache, and {@link #force} evicts the others. Writer only. */
     public void setServesReaders(boolean enabled) {
         directory.servesReaders = enabled;
+    }
+
+    /** If true, {@link #append} uses the page cache in any case, so as not to wait for the disk. Writer only. */
+    public void setHasBacklog(boolean hasBacklog) {
+        directory.hasBacklog = hasBacklog;
     }
 
     /** Index of the oldest entry, or the one the first entry will have. */
@@ -433,8 +438,8 @@ public final class SegmentedLog implements AutoCloseable {
             return;
         }
         switch (segment) {
-            case ActiveView ignored -> {
-                ActiveSegment reopened = ActiveSegment.reopened(directory, segment.path(), stats, 0);
+            case ActiveView current -> {
+                ActiveSegment reopened = ActiveSegment.repaired(directory, current, stats);
                 active = reopened;
                 view = new LogView(repaired.closed(), reopened.view(), repaired.end(), repaired.corruption());
             }
@@ -577,7 +582,7 @@ public final class SegmentedLog implements AutoCloseable {
             rolled.removeFirst().close();
         }
         if (active != null) {
-            active.close();
+            active.release();
         }
         directory.pool.unforced.forget(this);
         directory.close();
@@ -592,7 +597,7 @@ public final class SegmentedLog implements AutoCloseable {
         directoryChanged = true;
         List<ClosedSegment> segments = view.closed();
         if (full != null) {
-            full.truncateToEnd();
+            full.seal();
             rolled.addLast(full);
             segments = new ArrayList<>(segments);
             segments.add(full.closedView());

@@ -627,7 +627,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 tailBytes.sum(),
                 scrubber.readBytes(),
                 scrubber.passes(),
-                copier.copiedBytes());
+                copier.copiedBytes(),
+                pool.directIoBytes());
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.balsa.log.write;
 
-import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.segment.DirectSegmentWriter;
@@ -12,6 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,8 @@ public final class DirectSegmentWrites {
         if (!isWorthwhile(plan)) {
             return;
         }
-        List<DirectSegmentWriter> writers = new ArrayList<>();
+        List<ReplicaLog> groups = new ArrayList<>();
+        List<DirectWriteSyncer.Append> diverted = new ArrayList<>();
         try {
             for (Map.Entry<ReplicaLog, List<Entry>> append : appends(parts).entrySet()) {
                 ReplicaLog group = append.getKey();
@@ -70,14 +71,21 @@ public final class DirectSegmentWrites {
                         isLarge(append.getValue()) && control.stream().noneMatch(request -> request.affects(group));
                 DirectSegmentWriter writer = isCandidate ? openWriter(group) : null;
                 if (writer != null) {
-                    writers.add(writer);
-                    write(group, append.getValue(), writer, plan);
+                    groups.add(group);
+                    diverted.add(new DirectWriteSyncer.Append(writer, append.getValue()));
                 }
             }
-            syncs.force(writers);
+            List<Optional<EntryRefs>> results = syncs.writeDurably(diverted);
+            for (int i = 0; i < groups.size(); i++) {
+                ReplicaLog group = groups.get(i);
+                results.get(i).ifPresent(refs -> {
+                    plan.replaceEntries(new JournalRecord.DirectEntries(group.descriptor().group(), refs));
+                    written.add(group);
+                });
+            }
         } finally {
-            for (DirectSegmentWriter writer : writers) {
-                writer.close();
+            for (DirectWriteSyncer.Append append : diverted) {
+                append.writer().close();
             }
         }
     }
@@ -104,23 +112,6 @@ public final class DirectSegmentWrites {
             return null;
         }
         return direct;
-    }
-
-    private void write(ReplicaLog group, List<Entry> entries, DirectSegmentWriter writer, FramePlan plan)
-            throws IOException {
-        @Nullable EntryRefs direct;
-        try {
-            direct = writer.write(entries);
-        } catch (IOException failed) {
-            // Fall back to the preallocated journal. Nothing references the partly written bytes.
-            DiskFull.rethrowUnlessFull(failed);
-            return;
-        }
-        if (direct != null) {
-            plan.replaceEntries(
-                    new JournalRecord.DirectEntries(group.descriptor().group(), direct));
-            written.add(group);
-        }
     }
 
     /**

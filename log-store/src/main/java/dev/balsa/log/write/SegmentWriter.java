@@ -61,6 +61,7 @@ public final class SegmentWriter {
     private final BooleanSupplier readOnly;
     private final LongSupplier tailBytes;
     private final WritebackLimiter writeback;
+    private final long maxDirtyBytes;
     private final long maxDirectBytes;
     private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
     private volatile boolean urgent;
@@ -84,6 +85,7 @@ public final class SegmentWriter {
         this.readOnly = readOnly;
         this.tailBytes = tailBytes;
         this.writeback = new WritebackLimiter(maxDirtyBytes);
+        this.maxDirtyBytes = maxDirtyBytes;
         this.maxDirectBytes = maxDirectBytes;
     }
 
@@ -189,6 +191,7 @@ public final class SegmentWriter {
             force(group);
         }
         group.segments().setServesReaders(group.servesReaders());
+        group.segments().setHasBacklog(tailBytes.getAsLong() > maxDirtyBytes);
         EntryTail.Front front = state.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {
             move(group, front);

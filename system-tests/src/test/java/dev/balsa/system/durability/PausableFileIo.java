@@ -84,6 +84,12 @@ public final class PausableFileIo extends ForwardingFileIo {
         };
     }
 
+    /** Uses direct I/O only for segments, since the journal's direct writes would reach the image without an fsync. */
+    @Override
+    public FileHandle openDirect(Path path) throws IOException {
+        return path.toString().endsWith(".log") ? super.openDirect(path) : open(path);
+    }
+
     @Override
     public FileHandle create(Path path) throws IOException {
         return change(() -> super.create(path));

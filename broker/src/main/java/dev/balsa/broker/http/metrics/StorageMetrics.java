@@ -74,6 +74,7 @@ public final class StorageMetrics implements MetricSource {
         samples.add(Metric.LOG_FSYNC_DURATION_SECONDS, store.syncTimes(), directory);
         samples.add(Metric.LOG_JOURNAL_WRITTEN_BYTES, (double) stats.writtenBytes(), directory);
         samples.add(Metric.LOG_COPIED_BYTES, (double) stats.copiedBytes(), directory);
+        samples.add(Metric.LOG_DIRECT_IO_BYTES, (double) stats.directIoBytes(), directory);
         samples.add(Metric.LOG_QUEUED_BYTES, (double) stats.queuedBytes(), directory);
         StoreHealth health = store.health();
         for (StoreHealth state : StoreHealth.values()) {

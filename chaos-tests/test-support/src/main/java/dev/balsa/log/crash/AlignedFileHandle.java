@@ -13,6 +13,11 @@ final class AlignedFileHandle extends ForwardingFileHandle {
     }
 
     @Override
+    public boolean isDirect() {
+        return true;
+    }
+
+    @Override
     public void write(ByteBuffer source, long position) throws IOException {
         if (position % FileIo.BLOCK_BYTES != 0
                 || source.remaining() % FileIo.BLOCK_BYTES != 0

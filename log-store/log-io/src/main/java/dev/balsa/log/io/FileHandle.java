@@ -17,6 +17,11 @@ public interface FileHandle extends AutoCloseable {
     /** Makes the content durable (fdatasync). An error is final: never retry, the pages may be marked clean already. */
     void force() throws IOException;
 
+    /** Whether writes bypass the page cache. It turns false if the file system rejects such a write. */
+    default boolean isDirect() {
+        return false;
+    }
+
     /** Hints that the OS should start writing dirty pages, to shorten a later {@link #force}. */
     default void startWriteback() {}
 

@@ -28,7 +28,10 @@ public interface FileIo {
 
     /**
      * Opens an existing file for direct I/O writes where supported, keeping rarely read data out of the page cache.
-     * Positions, lengths and buffer addresses must be multiples of {@link #BLOCK_BYTES}.
+     * Positions, lengths and buffer addresses must be multiples of {@link #BLOCK_BYTES}. Other handles of the file see
+     * the written bytes, provided that they do not write at the same time.
+     *
+     * @see FileHandle#isDirect
      */
     default FileHandle openDirect(Path path) throws IOException {
         return open(path);

@@ -27,6 +27,11 @@ public abstract class ForwardingFileHandle implements FileHandle {
     }
 
     @Override
+    public boolean isDirect() {
+        return file.isDirect();
+    }
+
+    @Override
     public void startWriteback() {
         file.startWriteback();
     }

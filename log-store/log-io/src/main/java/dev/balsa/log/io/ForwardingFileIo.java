@@ -6,10 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@link FileIo} decorator; subclasses override selected methods. {@link #openDirect} does not use direct I/O, so
- * that a simulated loss of the page cache drops all unsynced data.
- */
+/** A {@link FileIo} decorator; subclasses override selected methods. */
 public abstract class ForwardingFileIo implements FileIo {
     private final FileIo disk;
 
@@ -33,6 +30,11 @@ public abstract class ForwardingFileIo implements FileIo {
     @Override
     public FileHandle openForReading(Path path) throws IOException {
         return wrap(path, disk.openForReading(path));
+    }
+
+    @Override
+    public FileHandle openDirect(Path path) throws IOException {
+        return wrap(path, disk.openDirect(path));
     }
 
     @Override

@@ -70,12 +70,11 @@ public final class NioFileIo implements FileIo {
     public FileHandle openDirect(Path path) throws IOException {
         try {
             if (directIo != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
-                return openChannel(path, StandardOpenOption.WRITE, directIo);
+                return new DirectFileHandle(openChannel(path, StandardOpenOption.WRITE, directIo), () -> open(path));
             }
         } catch (IOException | UnsupportedOperationException unsupported) {
             // Some file systems lack direct I/O or report no block size, and the mount table may be unreadable. Any
-            // other
-            // error recurs below.
+            // other error recurs below.
         }
         return open(path);
     }

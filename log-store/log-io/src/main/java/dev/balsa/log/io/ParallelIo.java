@@ -38,6 +38,16 @@ public final class ParallelIo {
         this.workers = threads == 1 ? null : pool(threads - 1);
     }
 
+    private ParallelIo(int threads, @Nullable Executor workers) {
+        this.threads = threads;
+        this.workers = workers;
+    }
+
+    /** Shares these threads, but uses at most {@code maxThreads} of them per call, including the caller. */
+    public ParallelIo limitedTo(int maxThreads) {
+        return new ParallelIo(Math.clamp(maxThreads, 1, threads), workers);
+    }
+
     private static Executor pool(int count) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 count,

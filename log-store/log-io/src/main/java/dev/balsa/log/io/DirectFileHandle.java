@@ -1,0 +1,62 @@
+package dev.balsa.log.io;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file that was opened for direct I/O. Some file systems accept that and then reject the writes, which then go
+ * through the page cache. One thread at a time may write.
+ */
+final class DirectFileHandle extends ForwardingFileHandle {
+    /** Linux's message for EINVAL; Java does not expose errno. */
+    private static final String REJECTED = "Invalid argument";
+
+    /** Opens the same file for buffered I/O. */
+    @FunctionalInterface
+    interface Fallback {
+        FileHandle open() throws IOException;
+    }
+
+    private final Fallback fallback;
+    private volatile @Nullable FileHandle buffered;
+
+    DirectFileHandle(FileHandle direct, Fallback fallback) {
+        super(direct);
+        this.fallback = fallback;
+    }
+
+    @Override
+    public boolean isDirect() {
+        return buffered == null;
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+        FileHandle file = buffered;
+        if (file == null) {
+            int start = source.position();
+            try {
+                super.write(source, position);
+                return;
+            } catch (IOException failed) {
+                // Any other error may have damaged the blocks, and must reach the caller.
+                if (!String.valueOf(failed.getMessage()).startsWith(REJECTED)) {
+                    throw failed;
+                }
+            }
+            source.position(start);
+            // An fsync covers the whole file, so the first descriptor still serves for that.
+            file = fallback.open();
+            buffered = file;
+        }
+        file.write(source, position);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (FileHandle _ = buffered) {
+            super.close();
+        }
+    }
+}
