@@ -224,6 +224,11 @@ final class ModelGroup {
         log().onCommitted(committed);
     }
 
+    /** Most often makes this a follower without readers, which writes with direct I/O. */
+    void changeRole() {
+        log().setServesReaders(random.nextInt(3) == 0);
+    }
+
     /** Starts or stops retaining entries near the log start. */
     void toggleRetention() {
         if (log().snapshotMetadata().id().index() < state.baseIndex()) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
@@ -58,6 +59,8 @@ final class StoreHistory implements WriterListener {
         long copies;
         long cancelledCopies;
         long cutDuringRecovery;
+        long directIoFrames;
+        long directIoRounds;
 
         synchronized void add(Totals other) {
             steps += other.steps;
@@ -72,6 +75,8 @@ final class StoreHistory implements WriterListener {
             copies += other.copies;
             cancelledCopies += other.cancelledCopies;
             cutDuringRecovery += other.cutDuringRecovery;
+            directIoFrames += other.directIoFrames;
+            directIoRounds += other.directIoRounds;
         }
 
         @Override
@@ -84,7 +89,7 @@ final class StoreHistory implements WriterListener {
                     + " log resets, "
                     + retirements
                     + " logs found shortened, "
-                    + copies + " copies, " + cancelledCopies + " cancelled copies, " + drops + " drops";
+                    + copies + " copies, " + cancelledCopies + " cancelled copies, " + drops + " drops, direct I/O in " + directIoFrames + " frames and " + directIoRounds + " background steps";
         }
     }
 
@@ -94,6 +99,7 @@ final class StoreHistory implements WriterListener {
 
     private final SplittableRandom random;
     private final Totals totals;
+    private final LogStoreSettings settings;
     private CrashFs disk;
     private @Nullable JournaledLogStore store;
     private @Nullable LogWriter writer;
@@ -113,6 +119,10 @@ final class StoreHistory implements WriterListener {
     StoreHistory(SplittableRandom random, Totals totals) {
         this.random = random;
         this.totals = totals;
+        // Only a segment that outlasts a checkpoint receives several direct writes in a row.
+        this.settings = random.nextBoolean()
+                ? SETTINGS
+                : Copy.of(SETTINGS).with(LogStoreSettings::segments, new SegmentSettings(200_000, 512)).build();
         this.disk = new CrashFs(random.nextLong());
     }
 
@@ -156,7 +166,7 @@ final class StoreHistory implements WriterListener {
             case 13, 14 -> withRandomGroup(this::truncate);
             case 15, 16, 17, 18, 19 -> withRandomGroup(ModelGroup::commit);
             case 20 -> withRandomGroup(group -> submit(group, group.emptyWrite()));
-            case 21, 22, 23, 24, 25, 26 -> store().stepJournal();
+            case 21, 22, 23, 24, 25, 26 -> stepJournal();
             case 27, 28, 29, 30 -> background();
             case 31 -> runUntilIdle();
             case 32 -> busyGroup();
@@ -165,10 +175,10 @@ final class StoreHistory implements WriterListener {
             case 36 -> withRandomGroup(ModelGroup::toggleRetention);
             case 37 -> withRandomGroup(this::resetLog);
             case 35 -> restart();
-            case 38 -> withRandomGroup(group -> group.log().setServesReaders(random.nextBoolean()));
+            case 38 -> withRandomGroup(ModelGroup::changeRole);
             case 39, 40, 41 -> withRandomGroup(this::catchUp);
             default -> {
-                store().stepJournal();
+                stepJournal();
                 background();
             }
         }
@@ -176,13 +186,22 @@ final class StoreHistory implements WriterListener {
 
     private void background() {
         nowNanos += random.nextLong(60_000_000);
+        long before = store().stats().directIoBytes();
         store().stepBackground();
+        totals.directIoRounds += store().stats().directIoBytes() > before ? 1 : 0;
+    }
+
+    private boolean stepJournal() {
+        long before = store().stats().directIoBytes();
+        boolean wrote = store().stepJournal();
+        totals.directIoFrames += store().stats().directIoBytes() > before ? 1 : 0;
+        return wrote;
     }
 
     private void runUntilIdle() {
         boolean more = true;
         for (int i = 0; i < 60 && more; i++) {
-            boolean wrote = store().stepJournal();
+            boolean wrote = stepJournal();
             more = stepLater() || wrote;
         }
     }
@@ -198,7 +217,7 @@ final class StoreHistory implements WriterListener {
             for (int i = 0; i < 30 && !disk.isCut(); i++) {
                 submit(group, group.append());
                 group.commit();
-                store().stepJournal();
+                stepJournal();
                 if (i % 3 == 0) {
                     background();
                 }
@@ -261,7 +280,7 @@ final class StoreHistory implements WriterListener {
             }
             for (int steps = random.nextInt(5); steps > 0; steps--) {
                 if (random.nextInt(3) == 0) {
-                    store().stepJournal();
+                    stepJournal();
                 } else {
                     background();
                 }
@@ -322,6 +341,7 @@ final class StoreHistory implements WriterListener {
             ModelGroup group = created.get(i);
             group.attach((PartitionLog) logs.get(i));
             group.verifyRecovered(group.log());
+            group.changeRole();
             uncertain.remove(group.descriptor.group());
             groups.put(group.descriptor.group(), group);
         }
@@ -357,9 +377,14 @@ final class StoreHistory implements WriterListener {
             disk = disk.afterKill();
         } else {
             totals.powerCuts++;
-            disk = disk.afterPowerCut(random);
+            cutPower();
         }
         openWithRandomCrashes();
+    }
+
+    /** A torn journal block counts as corruption, but a segment must tolerate one. */
+    private void cutPower() {
+        disk = disk.afterPowerCut(PowerCut.random(random), name -> name.endsWith(".log"), random);
     }
 
     private void restart() throws IOException {
@@ -408,14 +433,14 @@ final class StoreHistory implements WriterListener {
                     disk = disk.afterKill();
                 } else {
                     totals.powerCuts++;
-                    disk = disk.afterPowerCut(random);
+                    cutPower();
                 }
             }
         }
     }
 
     private void open() throws IOException {
-        JournaledLogStore opened = JournaledLogStore.openManual(disk, DIRECTORY, SETTINGS, () -> nowNanos);
+        JournaledLogStore opened = JournaledLogStore.openManual(disk, DIRECTORY, settings, () -> nowNanos);
         totals.tornTails += opened.recoveryReport().tornFrame() ? 1 : 0;
         // The checks below do not write, so a scheduled power cut cannot fire during them.
         Set<RaftGroupId> found = new HashSet<>();
@@ -430,6 +455,7 @@ final class StoreHistory implements WriterListener {
                 groups.put(id, group);
             }
             group.verifyRecovered((PartitionLog) log);
+            group.changeRole();
             totals.retirements += group.state().baseIndex() > 0 ? 1 : 0;
         }
         for (RaftGroupId id : groups.keySet()) {

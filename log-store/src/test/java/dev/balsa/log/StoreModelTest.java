@@ -48,6 +48,8 @@ class StoreModelTest {
             assertTrue(totals.retirements > histories, "logs that were shortened");
             assertTrue(totals.copies > histories, "copies");
             assertTrue(totals.cancelledCopies > histories, "cancelled copies");
+            assertTrue(totals.directIoFrames > histories, "frames with direct I/O");
+            assertTrue(totals.directIoRounds > histories, "background steps with direct I/O");
             assertTrue(totals.tornTails > 0, "torn tails");
             assertEquals(totals.steps, (long) histories * STEPS_PER_HISTORY);
         }

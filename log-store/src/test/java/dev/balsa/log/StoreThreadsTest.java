@@ -121,6 +121,7 @@ class StoreThreadsTest {
             for (long index = 1; index <= 500; index++) {
                 Entry entry = TestEntries.data(index, 1, index - 1, 1, 1, loop.random.nextInt(20_000), loop.random);
                 entries.add(entry);
+                ((PartitionLog) log).setServesReaders(loop.random.nextInt(4) == 0);
                 if (loop.writer.tryCopy(log, List.of(entry), Long.MAX_VALUE, false) && loop.random.nextBoolean()) {
                     Loop.await(loop.copied, index);
                 } else {
@@ -158,6 +159,9 @@ class StoreThreadsTest {
             }
             List<GroupLog> logs = store.create(descriptors);
             logs.forEach(GroupLog::recovered);
+            for (int i = 0; i < GROUPS; i++) {
+                ((PartitionLog) logs.get(i)).setServesReaders(i % 3 == 0);
+            }
             Loop one = new Loop(store, logs.subList(0, GROUPS / 2));
             Loop two = new Loop(store, logs.subList(GROUPS / 2, GROUPS));
             Thread first = Thread.ofPlatform().start(one);

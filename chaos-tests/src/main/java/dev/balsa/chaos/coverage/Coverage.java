@@ -58,6 +58,7 @@ public final class Coverage {
         GROUP_UPGRADES,
         GROUP_DOWNGRADES,
         WORKER_PAUSES,
+        DIRECT_IO_BYTES,
         SHUTDOWNS_COMPLETED,
         SHUTDOWNS_INTERRUPTED,
         BITS_FLIPPED,

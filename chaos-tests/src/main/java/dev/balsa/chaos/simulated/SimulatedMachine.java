@@ -377,6 +377,12 @@ final class SimulatedMachine {
                         .sum();
     }
 
+    /** Returns the bytes that the running process has written to segments with direct I/O. */
+    long directIoBytes() {
+        List<JournaledLogStore> stores = platform == null ? List.of() : platform.stores();
+        return stores.stream().mapToLong(store -> store.stats().directIoBytes()).sum();
+    }
+
     /** Whether the broker runs, and has verified all its segments since it started. */
     boolean hasScrubbed() {
         return !runningReplicas().isEmpty()
@@ -672,6 +678,7 @@ final class SimulatedMachine {
         isCutPending = false;
         disruptions++;
         earlierCopiedBytes = copiedBytes();
+        world.coverage().count(Coverage.Event.DIRECT_IO_BYTES, directIoBytes());
         self.die();
         process = null;
         platform = null;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.Verdict;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
@@ -67,6 +68,15 @@ class SimulatedRunTest {
                     passing(seed, SimulatedOptions.FAST).traceHash(),
                     passing(seed, SimulatedOptions.FAST).traceHash());
         }
+    }
+
+    @Test
+    void followersUseDirectIo() {
+        long bytes = 0;
+        for (long seed = 1; seed <= 20 && bytes == 0; seed++) {
+            bytes = passing(seed, SimulatedOptions.FAST).coverage().get(Coverage.Event.DIRECT_IO_BYTES);
+        }
+        assertTrue(bytes > 0);
     }
 
     @Test

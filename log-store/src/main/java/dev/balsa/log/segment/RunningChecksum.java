@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
  */
 final class RunningChecksum {
     /** Below this size, reading a payload is cheaper than combining its CRC. */
-    static final int MIN_COMBINED_BYTES = 4 << 10;
+    private static final int MIN_COMBINED_BYTES = 4 << 10;
 
     // Polynomials have the bit order of CRC32C: the highest bit is the coefficient of x^0.
     private static final int MODULUS = 0x82F63B78;

@@ -33,7 +33,7 @@ final class Mutants {
                     "direct-write-without-fsync",
                     LOG + "write/DirectWriteSyncer.java",
                     HistoryProbe.class,
-                    List.of(new Edit("writer.force();", ""))),
+                    List.of(new Edit("force(appends.stream().map(Append::writer).toList());", ""))),
             new Mutant(
                     "direct-write-to-uncheckpointed-segment",
                     LOG + "write/DirectSegmentWrites.java",
@@ -49,6 +49,41 @@ final class Mutants {
                     LOG + "segment/ActiveSegment.java",
                     HistoryProbe.class,
                     List.of(new Edit(" && !directory.keepsDirectEntries", ""))),
+            new Mutant(
+                    "direct-io-without-fsync",
+                    LOG + "write/DirectWriteSyncer.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("append.writer().force();", ""))),
+            new Mutant(
+                    "direct-io-pads-over-later-entries",
+                    LOG + "segment/SegmentOutput.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("bufferAt + to >= writtenEnd", "true"))),
+            new Mutant(
+                    "direct-io-zeroes-earlier-entries",
+                    LOG + "segment/SegmentOutput.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("if (blockAt >= writtenEnd)", "if (position >= writtenEnd)"))),
+            new Mutant(
+                    "direct-io-repeats-a-stale-block",
+                    LOG + "segment/SegmentOutput.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("if (end > lastBlockAt())", "if (end < 0)"))),
+            new Mutant(
+                    "direct-io-repeats-another-block",
+                    LOG + "segment/SegmentOutput.java",
+                    HistoryProbe.class,
+                    List.of(new Edit(" && blockAt == lastBlockAt()", ""))),
+            new Mutant(
+                    "direct-io-ignores-leftovers",
+                    LOG + "segment/ActiveSegment.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("Math.max(stats.position(), leftoverBytes)", "stats.position()"))),
+            new Mutant(
+                    "direct-io-skips-the-partial-last-block",
+                    LOG + "segment/SegmentOutput.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("if (blocksTo < to)", "if (blocksTo < 0)"))),
             new Mutant(
                     "copy-acknowledged-before-its-checkpoint",
                     LOG + "write/SegmentCopier.java",

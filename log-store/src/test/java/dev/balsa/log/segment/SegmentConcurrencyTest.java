@@ -60,6 +60,8 @@ class SegmentConcurrencyTest {
             try {
                 for (int from = 0; from < COUNT; ) {
                     int to = Math.min(COUNT, from + 1 + random.nextInt(20));
+                    // Direct I/O rewrites the block that the readers of the last entry have cached.
+                    log.setServesReaders(random.nextInt(4) == 0);
                     log.append(entries.subList(from, to));
                     from = to;
                     // The writer could otherwise finish before a reader is scheduled.

@@ -12,6 +12,7 @@ import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -47,7 +48,7 @@ class SegmentedLogModelTest {
     void survives_random_faults(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         SegmentSettings settings = Copy.of(SegmentSettings.DEFAULT)
-                .with(SegmentSettings::segmentBytes, 400 + random.nextInt(4_000))
+                .with(SegmentSettings::segmentBytes, 400 + random.nextInt(random.nextBoolean() ? 4_000 : 30_000))
                 .with(SegmentSettings::indexIntervalBytes, 64 + random.nextInt(900))
                 .with(SegmentSettings::maxOpenFiles, 1 + random.nextInt(4))
                 .with(SegmentSettings::indexCacheBytes, random.nextInt(3) * 1_000)
@@ -222,11 +223,16 @@ class SegmentedLogModelTest {
         }
 
         private void appendSome() throws IOException {
+            append(nextEntries());
+        }
+
+        private List<Entry> nextEntries() {
             int from = (int) log.end().lastIndex();
-            append(entries.subList(from, Math.min(entries.size(), from + 1 + random.nextInt(30))));
+            return entries.subList(from, Math.min(entries.size(), from + 1 + random.nextInt(30)));
         }
 
         private void append(List<Entry> some) throws IOException {
+            log.setServesReaders(random.nextBoolean());
             log.append(some);
         }
 
@@ -258,7 +264,7 @@ class SegmentedLogModelTest {
             assertTrue(scenario.losesDerivedFiles || opened <= 4, name + ": opened " + opened + " files");
             // Simulate journal replay, which may supply none, some or more of the entries beyond the checkpoint.
             for (int portions = random.nextInt(4); portions > 0; portions--) {
-                appendSome();
+                log.append(nextEntries());
             }
             log.endReplay();
             checkEverything();
@@ -352,7 +358,10 @@ class SegmentedLogModelTest {
             assertEquals(logs(expected), logs(actual), name);
             List<Path> closed = logs(actual).subList(0, logs(actual).size() - 1);
             for (Path path : logs(actual)) {
-                assertArrayEquals(expected.get(path), actual.get(path), () -> name + ": " + path);
+                // Direct I/O may have padded the active segment.
+                int length = expected.get(path).length;
+                int padding = closed.contains(path) || actual.get(path).length == length ? 0 : -length & (FileIo.BLOCK_BYTES - 1);
+                assertArrayEquals(Arrays.copyOf(expected.get(path), length + padding), actual.get(path), () -> name + ": " + path);
             }
             for (Path path : closed) {
                 Path index = SegmentNames.index(

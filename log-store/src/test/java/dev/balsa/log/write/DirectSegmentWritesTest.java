@@ -23,6 +23,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that direct-to-segment writes are as durable as journal writes. */
 class DirectSegmentWritesTest {
@@ -148,6 +150,28 @@ class DirectSegmentWritesTest {
     }
 
     @Test
+    void onlyALogWithoutReadersUsesDirectIo() throws IOException {
+        assertEquals(0, directIoBytesOfAnAppend());
+        log.setServesReaders(false);
+        directIoBytesOfAnAppend();
+        directIoBytesOfAnAppend();
+        assertEquals(fixture.data(1, ENTRY_BYTES).sizeBytes(), directIoBytesOfAnAppend());
+        assertEquals(List.of(), problems());
+        log.setServesReaders(true);
+        directIoBytesOfAnAppend();
+        assertEquals(0, directIoBytesOfAnAppend());
+    }
+
+    private long directIoBytesOfAnAppend() throws IOException {
+        long before = fixture.store().stats().directIoBytes();
+        Entry entry = append();
+        log.onCommitted(entry.index());
+        fixture.runUntilIdle();
+        assertArrayEquals(entry.frame(), log.read(entry.index(), 1).getFirst().frame());
+        return fixture.store().stats().directIoBytes() - before;
+    }
+
+    @Test
     void corruptDirectEntryFailsRecovery() throws IOException {
         append();
         append();
@@ -177,8 +201,12 @@ class DirectSegmentWritesTest {
                 other.frame(), fixture.log(1).recovered().tail().getLast().frame());
     }
 
-    @Test
-    void fallsBackToJournalOnFullDisk() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void fallsBackToJournalOnFullDisk(boolean servesReaders) throws IOException {
+        log.setServesReaders(servesReaders);
+        log.onCommitted(append().index());
+        fixture.runUntilIdle();
         fixture.disk.limitBytes(0);
         Entry entry = append();
         assertNull(fixture.store().failure());

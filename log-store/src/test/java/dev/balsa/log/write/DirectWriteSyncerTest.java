@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.BrokenBarrierException;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 class DirectWriteSyncerTest {
     private final AtomicLong nanos = new AtomicLong();
     private final DirectWriteSyncer syncs = new DirectWriteSyncer(new ParallelIo(2), nanos::get);
+    private final List<SegmentedLog> logs = new ArrayList<>();
     private final List<DirectSegmentWriter> writers = new ArrayList<>();
 
     private final Set<Thread> syncing = ConcurrentHashMap.newKeySet();
@@ -50,6 +52,7 @@ class DirectWriteSyncerTest {
             SegmentedLog log = SegmentedLog.open(pool, new RaftGroupId(group), directory, SegmentPosition.EMPTY);
             log.append(List.of(TestEntries.data(1, 1, 0, 1, 5, 10, new SplittableRandom(group))));
             writers.add(Objects.requireNonNull(log.openDirectWriter()));
+            logs.add(log);
         }
     }
 
@@ -66,6 +69,20 @@ class DirectWriteSyncerTest {
         assertEquals(2, threadsOf(10_000).size());
         barrier = null;
         assertEquals(Set.of(Thread.currentThread()), threadsOf(10_000));
+    }
+
+    @Test
+    void aFrameWithDirectIoRunsInParallelOnAFastDisk() throws IOException {
+        logs.getFirst().setServesReaders(false);
+        List<DirectWriteSyncer.Append> appends = new ArrayList<>();
+        for (SegmentedLog log : logs) {
+            appends.add(new DirectWriteSyncer.Append(
+                    Objects.requireNonNull(log.openDirectWriter()),
+                    List.of(TestEntries.data(2, 1, 1, 1, 5, 10_000, new SplittableRandom(1)))));
+        }
+        barrier = new CyclicBarrier(2);
+        assertEquals(2, syncs.writeDurably(appends).stream().flatMap(Optional::stream).count());
+        assertEquals(2, syncing.size());
     }
 
     private Set<Thread> threadsOf(long eachNanos) throws IOException {

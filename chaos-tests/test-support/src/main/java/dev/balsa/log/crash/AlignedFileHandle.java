@@ -6,7 +6,7 @@ import dev.balsa.log.io.ForwardingFileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Enforces the alignment rules of direct I/O. */
+/** Enforces the alignment rules of direct I/O. Like any write, a direct one is durable only after an fsync. */
 final class AlignedFileHandle extends ForwardingFileHandle {
     AlignedFileHandle(FileHandle file) {
         super(file);

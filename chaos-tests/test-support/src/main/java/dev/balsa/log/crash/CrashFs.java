@@ -63,6 +63,7 @@ public final class CrashFs implements FileIo {
     private long maxUsableBytes = Long.MAX_VALUE;
     private @Nullable Path fullPath;
     private boolean ignoresForce;
+    private boolean hasDirectIo = true;
     private @Nullable Path denied;
     private long maxOpenFiles = Long.MAX_VALUE;
     private boolean poweredOff;
@@ -102,7 +103,12 @@ public final class CrashFs implements FileIo {
     }
 
     /** Returns a crash image for a power cut at this moment; this disk is unaffected. */
-    public synchronized CrashFs afterPowerCut(PowerCut cut, RandomGenerator choices) {
+    public CrashFs afterPowerCut(PowerCut cut, RandomGenerator choices) {
+        return afterPowerCut(cut, _ -> false, choices);
+    }
+
+    /** @param hasSmallSectors selects by name the files in which each 512 bytes of a write survive separately */
+    public synchronized CrashFs afterPowerCut(PowerCut cut, Predicate<String> hasSmallSectors, RandomGenerator choices) {
         List<Long> unsynced = new ArrayList<>();
         names.collectSequences(unsynced);
         unsynced.sort(null);
@@ -111,7 +117,7 @@ public final class CrashFs implements FileIo {
             case EVERYTHING, SCATTERED -> operations;
             case ORDERED -> unsynced.isEmpty() ? 0 : unsynced.get(choices.nextInt(unsynced.size())) - 1;
         };
-        return new CrashFs(names.afterPowerCut(cut, last, choices), new SplittableRandom(choices.nextLong()));
+        return new CrashFs(names.afterPowerCut(cut, hasSmallSectors, last, choices), new SplittableRandom(choices.nextLong()));
     }
 
     /** Returns a crash image for a random style of power cut. */
@@ -175,6 +181,11 @@ public final class CrashFs implements FileIo {
     /** Makes fsync succeed without doing anything, as a negative control for durability tests. */
     public synchronized void ignoreForce() {
         ignoresForce = true;
+    }
+
+    /** Makes {@link #openDirect} return buffered handles, until the next kill or power cut. */
+    public synchronized void disableDirectIo() {
+        hasDirectIo = false;
     }
 
     /** Silently overwrites bytes on the disk. */
@@ -242,8 +253,8 @@ public final class CrashFs implements FileIo {
     }
 
     @Override
-    public FileHandle openDirect(Path path) throws IOException {
-        return new AlignedFileHandle(open(path));
+    public synchronized FileHandle openDirect(Path path) throws IOException {
+        return hasDirectIo ? new AlignedFileHandle(open(path)) : open(path);
     }
 
     @Override

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -151,7 +153,7 @@ final class CrashNamespace {
         return copy;
     }
 
-    CrashNamespace afterPowerCut(PowerCut cut, long lastSequence, RandomGenerator random) {
+    CrashNamespace afterPowerCut(PowerCut cut, Predicate<String> hasSmallSectors, long lastSequence, RandomGenerator random) {
         Map<CrashDirectory, SortedMap<String, CrashNode>> surviving = new HashMap<>();
         Set<Name> lost = new HashSet<>();
         int loseOneIn = 1 + random.nextInt(4);
@@ -171,7 +173,11 @@ final class CrashNamespace {
                 }
             }
         }
-        return new CrashNamespace((CrashDirectory) survivor(root, surviving, cut, lastSequence, random));
+        PowerCut bySector = new PowerCut(PowerCut.SECTOR_BYTES, cut.style());
+        return new CrashNamespace(survivor(
+                root,
+                surviving,
+                (name, file) -> file.afterPowerCut(hasSmallSectors.test(name) ? bySector : cut, lastSequence, random)));
     }
 
     private void change(long sequence, List<Link> links) {
@@ -235,23 +241,19 @@ final class CrashNamespace {
         return surviving.computeIfAbsent(directory, key -> new TreeMap<>(key.disk));
     }
 
-    private static CrashNode survivor(
-            CrashNode node,
+    private static CrashDirectory survivor(
+            CrashDirectory directory,
             Map<CrashDirectory, SortedMap<String, CrashNode>> surviving,
-            PowerCut cut,
-            long lastSequence,
-            RandomGenerator random) {
-        return switch (node) {
-            case CrashFile file -> file.afterPowerCut(cut, lastSequence, random);
-            case CrashDirectory directory -> {
-                CrashDirectory copy = new CrashDirectory();
-                namesOnDisk(directory, surviving).forEach((name, child) -> {
-                    CrashNode survivor = survivor(child, surviving, cut, lastSequence, random);
-                    copy.live.put(name, survivor);
-                    copy.disk.put(name, survivor);
-                });
-                yield copy;
-            }
-        };
+            BiFunction<String, CrashFile, CrashFile> cutFile) {
+        CrashDirectory copy = new CrashDirectory();
+        namesOnDisk(directory, surviving).forEach((name, child) -> {
+            CrashNode survivor = switch (child) {
+                case CrashFile file -> cutFile.apply(name, file);
+                case CrashDirectory inner -> survivor(inner, surviving, cutFile);
+            };
+            copy.live.put(name, survivor);
+            copy.disk.put(name, survivor);
+        });
+        return copy;
     }
 }
