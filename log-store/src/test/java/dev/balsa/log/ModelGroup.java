@@ -95,6 +95,7 @@ final class ModelGroup {
 
     final GroupDescriptor descriptor;
     private final SplittableRandom random;
+    private final boolean rollsOften;
 
     /** The event loop's view; the last of {@link #states}. */
     private State state = new State(HardState.INITIAL, LogPrefix.EMPTY, List.of());
@@ -109,6 +110,11 @@ final class ModelGroup {
     private @Nullable PartitionLog log;
 
     ModelGroup(GroupDescriptor descriptor, SplittableRandom random) {
+        this(descriptor, random, /* rollsOften= */ true);
+    }
+
+    ModelGroup(GroupDescriptor descriptor, SplittableRandom random, boolean rollsOften) {
+        this.rollsOften = rollsOften;
         this.descriptor = descriptor;
         this.random = random;
         states.put(0L, state);
@@ -262,7 +268,8 @@ final class ModelGroup {
             return EntryFrame.control(
                     EntryKind.progress(64), index, term, nextOffset, 1000, new byte[random.nextInt(8_000)]);
         }
-        return switch (random.nextInt(16)) {
+        // Only the first four cases are control entries.
+        return switch (random.nextInt(rollsOften ? 16 : 400)) {
             case 0, 1 -> TestEntries.configuration(index, term, nextOffset, TestEntries.randomConfiguration(random));
             case 2 ->
                 EntryFrame.control(

@@ -99,6 +99,9 @@ final class StoreHistory implements WriterListener {
 
     private final SplittableRandom random;
     private final Totals totals;
+    /** If not, a segment outlasts checkpoints, and so can receive many direct writes in a row. */
+    private final boolean rollsOften;
+
     private final LogStoreSettings settings;
     private CrashFs disk;
     private @Nullable JournaledLogStore store;
@@ -119,10 +122,10 @@ final class StoreHistory implements WriterListener {
     StoreHistory(SplittableRandom random, Totals totals) {
         this.random = random;
         this.totals = totals;
-        // Only a segment that outlasts a checkpoint receives several direct writes in a row.
-        this.settings = random.nextBoolean()
+        this.rollsOften = random.nextInt(3) > 0;
+        this.settings = rollsOften
                 ? SETTINGS
-                : Copy.of(SETTINGS).with(LogStoreSettings::segments, new SegmentSettings(200_000, 512)).build();
+                : Copy.of(SETTINGS).with(LogStoreSettings::segments, new SegmentSettings(400_000, 512)).build();
         this.disk = new CrashFs(random.nextLong());
     }
 
@@ -325,7 +328,7 @@ final class StoreHistory implements WriterListener {
                     groups.values().stream().anyMatch(group -> group.descriptor.partition() == descriptor.partition());
             boolean twice = created.stream().anyMatch(group -> group.descriptor.partition() == descriptor.partition());
             if (!taken && !twice) {
-                created.add(new ModelGroup(descriptor, random));
+                created.add(new ModelGroup(descriptor, random, rollsOften));
             }
         }
         created.forEach(group -> uncertain.put(group.descriptor.group(), group));
