@@ -65,8 +65,8 @@ public interface PartitionLog extends GroupLog {
     void releaseBefore(long offset);
 
     /**
-     * Sets whether this replica serves reads (default true). Other replicas evict synced data from the page cache, so
-     * that a record is cached once per cluster rather than once per replica.
+     * Sets whether this replica serves reads (default true). Other replicas bypass the page cache or evict synced data
+     * from it, so that a record is cached once per cluster rather than once per replica.
      */
     void setServesReaders(boolean enabled);
 
