@@ -20,6 +20,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     private final FileIo io;
     private final long owner;
     private final ByteBuffer staging;
+    private final byte[] zeros = new byte[JournalBlock.PAYLOAD_BYTES];
 
     private JournalBlock.FrameHeader frame = JournalBlock.FrameHeader.BLANK;
     private int firstBlock;
@@ -68,9 +69,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
 
     /** Pads and writes the remaining blocks. The frame is then complete but not yet durable. */
     void end() throws IOException {
-        for (int i = payloadFill; i < JournalBlock.PAYLOAD_BYTES; i++) {
-            staging.put(blockAt + JournalBlock.HEADER_BYTES + i, (byte) 0);
-        }
+        staging.put(blockAt + JournalBlock.HEADER_BYTES + payloadFill, zeros, 0, JournalBlock.PAYLOAD_BYTES - payloadFill);
         finishBlock();
         flush();
     }
