@@ -89,7 +89,8 @@ final class StoreHistory implements WriterListener {
                     + " log resets, "
                     + retirements
                     + " logs found shortened, "
-                    + copies + " copies, " + cancelledCopies + " cancelled copies, " + drops + " drops, direct I/O in " + directIoFrames + " frames and " + directIoRounds + " background steps";
+                    + copies + " copies, " + cancelledCopies + " cancelled copies, " + drops + " drops, direct I/O in "
+                    + directIoFrames + " frames and " + directIoRounds + " background steps";
         }
     }
 
@@ -125,7 +126,9 @@ final class StoreHistory implements WriterListener {
         this.rollsOften = random.nextInt(3) > 0;
         this.settings = rollsOften
                 ? SETTINGS
-                : Copy.of(SETTINGS).with(LogStoreSettings::segments, new SegmentSettings(400_000, 512)).build();
+                : Copy.of(SETTINGS)
+                        .with(LogStoreSettings::segments, new SegmentSettings(400_000, 512))
+                        .build();
         this.disk = new CrashFs(random.nextLong());
     }
 

@@ -108,7 +108,9 @@ public enum Metric {
     LOG_COPIED_BYTES(
             Type.COUNTER, "Bytes that new or lagging replicas copied to segments, bypassing the journal.", "directory"),
     LOG_DIRECT_IO_BYTES(
-            Type.COUNTER, "Bytes that followers wrote to segments with direct I/O, bypassing the page cache.", "directory"),
+            Type.COUNTER,
+            "Bytes that followers wrote to segments with direct I/O, bypassing the page cache.",
+            "directory"),
     LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),
     LOG_SIZE_BYTES(Type.GAUGE, "Size of the segments and compacted files of this broker's replicas.", "topic"),
     LOG_CORRUPT_RANGES(Type.GAUGE, "Unreadable ranges of entries that await repair from a peer."),

@@ -233,7 +233,8 @@ public final class SimulatedRun {
             throw new UncheckedIOException(e);
         }
         world.coverage().add(checkResult.allowances());
-        cluster.machines().forEach(machine -> world.coverage().count(Coverage.Event.DIRECT_IO_BYTES, machine.directIoBytes()));
+        cluster.machines()
+                .forEach(machine -> world.coverage().count(Coverage.Event.DIRECT_IO_BYTES, machine.directIoBytes()));
         return new SimulatedResult(
                 world.seed(),
                 cluster.machines().size(),

@@ -39,8 +39,8 @@ final class SimulatedThreads {
             "balsa-validation-");
 
     /** Classes whose locks neither the event loop nor an independent worker takes. */
-    private static final Set<String> WORKER_LOCKS =
-            Set.of(PrefixStore.class.getName(), JournaledLogStore.class.getName(), "dev.balsa.log.segment.SegmentOutput");
+    private static final Set<String> WORKER_LOCKS = Set.of(
+            PrefixStore.class.getName(), JournaledLogStore.class.getName(), "dev.balsa.log.segment.SegmentOutput");
 
     /** An event loop sees its ticks only after an event of its process. */
     private static final long LOOP_INTERVAL_US = 10_000;

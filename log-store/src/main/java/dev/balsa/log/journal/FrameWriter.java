@@ -69,7 +69,8 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
 
     /** Pads and writes the remaining blocks. The frame is then complete but not yet durable. */
     void end() throws IOException {
-        staging.put(blockAt + JournalBlock.HEADER_BYTES + payloadFill, zeros, 0, JournalBlock.PAYLOAD_BYTES - payloadFill);
+        staging.put(
+                blockAt + JournalBlock.HEADER_BYTES + payloadFill, zeros, 0, JournalBlock.PAYLOAD_BYTES - payloadFill);
         finishBlock();
         flush();
     }

@@ -75,8 +75,7 @@ final class SegmentOutput {
         }
     }
 
-    private void writeBlocks(FileHandle file, FileHandle direct, ByteBuffer bytes, long position)
-            throws IOException {
+    private void writeBlocks(FileHandle file, FileHandle direct, ByteBuffer bytes, long position) throws IOException {
         ByteBuffer buffer = bytes.duplicate().clear();
         int from = bytes.position();
         int to = bytes.limit();

@@ -79,7 +79,8 @@ public final class DirectSegmentWrites {
             for (int i = 0; i < groups.size(); i++) {
                 ReplicaLog group = groups.get(i);
                 results.get(i).ifPresent(refs -> {
-                    plan.replaceEntries(new JournalRecord.DirectEntries(group.descriptor().group(), refs));
+                    plan.replaceEntries(
+                            new JournalRecord.DirectEntries(group.descriptor().group(), refs));
                     written.add(group);
                 });
             }

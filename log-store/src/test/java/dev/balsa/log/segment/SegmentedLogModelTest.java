@@ -360,8 +360,13 @@ class SegmentedLogModelTest {
             for (Path path : logs(actual)) {
                 // Direct I/O may have padded the active segment.
                 int length = expected.get(path).length;
-                int padding = closed.contains(path) || actual.get(path).length == length ? 0 : -length & (FileIo.BLOCK_BYTES - 1);
-                assertArrayEquals(Arrays.copyOf(expected.get(path), length + padding), actual.get(path), () -> name + ": " + path);
+                int padding = closed.contains(path) || actual.get(path).length == length
+                        ? 0
+                        : -length & (FileIo.BLOCK_BYTES - 1);
+                assertArrayEquals(
+                        Arrays.copyOf(expected.get(path), length + padding),
+                        actual.get(path),
+                        () -> name + ": " + path);
             }
             for (Path path : closed) {
                 Path index = SegmentNames.index(

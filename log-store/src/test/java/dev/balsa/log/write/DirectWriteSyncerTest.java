@@ -81,7 +81,9 @@ class DirectWriteSyncerTest {
                     List.of(TestEntries.data(2, 1, 1, 1, 5, 10_000, new SplittableRandom(1)))));
         }
         barrier = new CyclicBarrier(2);
-        assertEquals(2, syncs.writeDurably(appends).stream().flatMap(Optional::stream).count());
+        assertEquals(
+                2,
+                syncs.writeDurably(appends).stream().flatMap(Optional::stream).count());
         assertEquals(2, syncing.size());
     }
 

@@ -108,7 +108,8 @@ public final class CrashFs implements FileIo {
     }
 
     /** @param hasSmallSectors selects by name the files in which each 512 bytes of a write survive separately */
-    public synchronized CrashFs afterPowerCut(PowerCut cut, Predicate<String> hasSmallSectors, RandomGenerator choices) {
+    public synchronized CrashFs afterPowerCut(
+            PowerCut cut, Predicate<String> hasSmallSectors, RandomGenerator choices) {
         List<Long> unsynced = new ArrayList<>();
         names.collectSequences(unsynced);
         unsynced.sort(null);
@@ -117,7 +118,8 @@ public final class CrashFs implements FileIo {
             case EVERYTHING, SCATTERED -> operations;
             case ORDERED -> unsynced.isEmpty() ? 0 : unsynced.get(choices.nextInt(unsynced.size())) - 1;
         };
-        return new CrashFs(names.afterPowerCut(cut, hasSmallSectors, last, choices), new SplittableRandom(choices.nextLong()));
+        return new CrashFs(
+                names.afterPowerCut(cut, hasSmallSectors, last, choices), new SplittableRandom(choices.nextLong()));
     }
 
     /** Returns a crash image for a random style of power cut. */

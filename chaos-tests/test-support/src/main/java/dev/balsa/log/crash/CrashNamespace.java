@@ -153,7 +153,8 @@ final class CrashNamespace {
         return copy;
     }
 
-    CrashNamespace afterPowerCut(PowerCut cut, Predicate<String> hasSmallSectors, long lastSequence, RandomGenerator random) {
+    CrashNamespace afterPowerCut(
+            PowerCut cut, Predicate<String> hasSmallSectors, long lastSequence, RandomGenerator random) {
         Map<CrashDirectory, SortedMap<String, CrashNode>> surviving = new HashMap<>();
         Set<Name> lost = new HashSet<>();
         int loseOneIn = 1 + random.nextInt(4);
