@@ -68,7 +68,7 @@ final class SegmentDirectory {
         return invalidateIfClosed(pool.files.leaseDirect(this, file));
     }
 
-    /** Whether large writes should use direct I/O, since nobody is expected to read them. */
+    /** Whether large writes should use direct I/O, since no reader is expected. */
     boolean prefersDirectIo() {
         return !servesReaders;
     }

@@ -40,7 +40,7 @@ final class DirectFileHandle extends ForwardingFileHandle {
                 super.write(source, position);
                 return;
             } catch (IOException failed) {
-                // Any other error may have damaged the blocks, and must reach the caller.
+                // Any other error may have corrupted the blocks, and must reach the caller.
                 if (!String.valueOf(failed.getMessage()).startsWith(REJECTED)) {
                     throw failed;
                 }
