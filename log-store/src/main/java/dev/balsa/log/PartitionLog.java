@@ -1,5 +1,7 @@
 package dev.balsa.log;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
@@ -35,6 +37,16 @@ public interface PartitionLog extends GroupLog {
      * @throws IOException if the range is unreadable or corrupt
      */
     StoredEntries readFromOffset(long offset, int maxBytes) throws IOException;
+
+    /**
+     * Like {@link #readFromOffset(long, int)}, but may leave large batches in their file. Then every data entry of the
+     * result has a {@link dev.balsa.log.entry.StoredEntry#inFile}, and the first begins at {@code offset}.
+     *
+     * @param mapped null to copy all entries
+     */
+    default StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
+        return readFromOffset(offset, maxBytes);
+    }
 
     /**
      * Base offset of the first stored batch that ends after {@code fromOffset} and has a record with at least this

@@ -19,6 +19,11 @@ public interface RequestContext extends ClientIdentity {
         return false;
     }
 
+    /** Whether the front end can send the batches of this fetch from their files, without seeing their bytes. */
+    default boolean sendsFiles() {
+        return false;
+    }
+
     /** The library that a Kafka client has named in ApiVersions (KIP-511), or an empty string. */
     default String clientSoftware() {
         return "";

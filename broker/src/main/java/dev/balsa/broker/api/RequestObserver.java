@@ -1,5 +1,6 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
 import java.nio.ByteBuffer;
@@ -32,6 +33,9 @@ public interface RequestObserver {
 
     /** A partition led by this broker has returned record batches, which are valid only during this call. */
     default void onFetched(String topic, List<ByteBuffer> batches) {}
+
+    /** Like {@link #onFetched}, for batches that have stayed in their files. */
+    default void onFetchedFromFiles(String topic, List<FileBatch> batches) {}
 
     default void onFetchError(ErrorReason reason) {}
 }

@@ -59,6 +59,14 @@ public final class HeapBudget {
         return heapBytes / HEAP_PER_BATCH;
     }
 
+    /**
+     * How many times the heap has the working memory of a broker's smallest thread pools, from 1 to 64. From 1 GiB on,
+     * the largest batch no longer grows with the heap.
+     */
+    public int workingMemoryUnits() {
+        return Math.clamp(heapBytes >> 30, 1, 64);
+    }
+
     /** Returns the size of a buffer or a request on this heap. Below 256 MiB of heap, it shrinks in proportion. */
     public long fit(long fullBytes) {
         return fullBytes * Math.min(heapBytes, FULL_SIZE_HEAP_BYTES) / FULL_SIZE_HEAP_BYTES;

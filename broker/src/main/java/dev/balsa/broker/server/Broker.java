@@ -67,7 +67,8 @@ public final class Broker implements AutoCloseable {
         try {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
-            BrokerThreads threads = BrokerThreads.start(faults.dependencies().platform(), resources);
+            BrokerPlatform platform = faults.dependencies().platform();
+            BrokerThreads threads = BrokerThreads.start(platform, PoolSizes.of(platform.cores(), storage.heap()), resources);
             metadata = new MetadataPublisher(storage.loaded());
             stores = new ObjectStores(settings.config(), faults.dependencies(), storage, metadata, threads, resources);
             context = new BrokerContext(

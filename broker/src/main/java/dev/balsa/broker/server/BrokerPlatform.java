@@ -71,6 +71,11 @@ public interface BrokerPlatform {
         throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "there is no object store " + url);
     }
 
+    /** The number of cores, to which thread pools are scaled. */
+    default int cores() {
+        return Runtime.getRuntime().availableProcessors();
+    }
+
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();
 

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
  * @param control runs periodic tasks
  * @param calls runs control RPC handlers; rejects tasks when its queue is full
  * @param responses builds fetch responses; bounded by the limit on pending fetches
+ * @param callbacks runs short tasks serially; it is {@code responses} if that has one thread
  * @param searches scans records, so searches use at most one processor; bounded by the request budget
  * @param validation decompresses produced batches; bounded by the produce budget
  * @param replicas creates and deletes replicas serially; bounded by the replica count
@@ -21,9 +22,11 @@ import java.util.concurrent.TimeUnit;
  * @param backlogReads reads segments for consumers that are far behind
  */
 record BrokerThreads(
+        PoolSizes sizes,
         ScheduledExecutorService control,
         ExecutorService calls,
         ExecutorService responses,
+        ExecutorService callbacks,
         ExecutorService searches,
         ExecutorService validation,
         ExecutorService replicas,
@@ -31,28 +34,30 @@ record BrokerThreads(
         ExecutorService repairs,
         ExecutorService coldReads,
         ExecutorService backlogReads) {
-    static final int CALL_THREADS = 2;
     private static final int MAX_QUEUED_CALLS = 10_000;
-    private static final int MAX_VALIDATION_THREADS = 4;
-    private static final int COLD_READ_THREADS = 2;
     /** One commit can wake thousands of long polls, which all read its records. */
     private static final int MAX_QUEUED_COLD_READS = 20_000;
 
     private static final int MAX_QUEUED_BACKLOG_READS = 1_000;
     private static final long STOP_SECONDS = 10;
 
-    static BrokerThreads start(BrokerPlatform platform, ResourceStack opened) {
+    static BrokerThreads start(BrokerPlatform platform, PoolSizes sizes, ResourceStack opened) {
+        ScheduledExecutorService control = platform.timer("balsa-control");
+        ExecutorService calls = platform.workers("balsa-call-", sizes.calls(), MAX_QUEUED_CALLS);
+        ExecutorService responses = platform.workers("balsa-response-", sizes.responses(), 0);
         BrokerThreads threads = new BrokerThreads(
-                platform.timer("balsa-control"),
-                platform.workers("balsa-call-", CALL_THREADS, MAX_QUEUED_CALLS),
-                platform.workers("balsa-response-", 1, 0),
+                sizes,
+                control,
+                calls,
+                responses,
+                sizes.responses() == 1 ? responses : platform.workers("balsa-callback-", 1, 0),
                 platform.workers("balsa-search-", 1, 0),
-                platform.workers("balsa-validation-", validationThreads(), 0),
+                platform.workers("balsa-validation-", sizes.validation(), 0),
                 platform.workers("balsa-replicas-", 1, 0),
                 platform.workers("balsa-state-", 1, 0),
                 platform.workers("balsa-repair-", 1, 0),
-                platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS),
-                platform.workers("balsa-cold-read-backlog-", COLD_READ_THREADS, MAX_QUEUED_BACKLOG_READS));
+                platform.workers("balsa-cold-read-", sizes.reads(), MAX_QUEUED_COLD_READS),
+                platform.workers("balsa-cold-read-backlog-", sizes.reads(), MAX_QUEUED_BACKLOG_READS));
         opened.awaitOnClose("derived state writer", stop(threads.state()));
         opened.awaitOnClose("repairs", stop(threads.repairs()));
         opened.awaitOnClose("replica worker", stop(threads.replicas()));
@@ -60,6 +65,9 @@ record BrokerThreads(
         opened.onClose("segment reads", threads.coldReads()::shutdown);
         opened.onClose("backlog reads", threads.backlogReads()::shutdown);
         opened.awaitOnClose("responses", stop(threads.responses()));
+        if (sizes.responses() > 1) {
+            opened.awaitOnClose("callbacks", stop(threads.callbacks()));
+        }
         opened.awaitOnClose("searches", stop(threads.searches()));
         opened.awaitOnClose("batch validation", stop(threads.validation()));
         opened.awaitOnClose("calls", stop(threads.calls()));
@@ -67,9 +75,9 @@ record BrokerThreads(
         return threads;
     }
 
-    /** Runs a task on the response thread, or drops it during shutdown, when all requests end anyway. */
+    /** Runs a task after those submitted before, or drops it during shutdown, when all requests end anyway. */
     void runUnlessStopped(Runnable task) {
-        unlessStopped(responses, () -> responses.execute(task));
+        unlessStopped(callbacks, () -> callbacks.execute(task));
     }
 
     /** Runs a task on the state thread, or drops it during shutdown. */
@@ -92,10 +100,6 @@ record BrokerThreads(
                 throw e;
             }
         }
-    }
-
-    private static int validationThreads() {
-        return Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_VALIDATION_THREADS);
     }
 
     /** Waits for submitted tasks. Never interrupts them, because that would close shared file channels. */

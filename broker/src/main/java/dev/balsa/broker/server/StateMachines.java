@@ -1,5 +1,7 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.CompactionHealth;
 import dev.balsa.broker.cluster.health.DivergenceHealth;
@@ -228,13 +230,24 @@ final class StateMachines {
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata, successors);
     }
 
-    private PartitionDependencies partitionDependencies(Replication replication, Features features) {
+    private ReadPools readPools() {
+        BrokerThreads threads = context.threads();
+        var mapped = new MappedReads(context.clock(), threads.coldReads(), threads::scheduleUnlessStopped);
+        context.resources().onClose("mapped reads", mapped::close);
+        context.monitors().metrics.add(samples -> {
+            samples.add(Metric.FETCH_SENDFILE_BYTES, mapped.sentBytes());
+            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, mapped.copiedBytes());
+            samples.add(Metric.FETCH_SENDFILE_OPEN_FILES, mapped.openCount());
+        });
+        return new ReadPools(threads.coldReads(), threads.backlogReads(), mapped);
+    }
 
+    private PartitionDependencies partitionDependencies(Replication replication, Features features) {
         return new PartitionDependencies(
                 context.clock(),
                 partitionStates,
                 leaderships::observe,
-                new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
+                readPools(),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,

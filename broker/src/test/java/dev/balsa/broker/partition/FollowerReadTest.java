@@ -223,7 +223,7 @@ class FollowerReadTest {
     private static ResultCaptor<ReadOutcome> read(ReplicaFixture from, long offset, ReadPreference preference) {
         ResultCaptor<ReadOutcome> result = new ResultCaptor<>();
         from.replica.read(new ReadRequest(
-                offset, 1 << 20, true, 0, Isolation.READ_COMMITTED, preference, true, false, null, result));
+                offset, 1 << 20, true, 0, Isolation.READ_COMMITTED, preference, true, false, false, null, result));
         from.runColdReads();
         return result;
     }

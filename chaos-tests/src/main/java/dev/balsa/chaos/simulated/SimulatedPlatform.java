@@ -203,6 +203,12 @@ final class SimulatedPlatform implements BrokerPlatform {
     }
 
     /** The default heap, so that a run does not depend on the heap of the simulator. */
+    /** Fixed, so that a seed runs the same way on every machine. */
+    @Override
+    public int cores() {
+        return 2;
+    }
+
     @Override
     public long heapBytes() {
         return 1L << 30;

@@ -1,5 +1,6 @@
 package dev.balsa.common.net;
 
+import io.grpc.netty.shaded.io.netty.channel.FileRegion;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -51,6 +52,9 @@ public final class TransferProgress extends ChannelDuplexHandler {
     }
 
     private static int sizeBytes(Object message) {
+        if (message instanceof FileRegion region) {
+            return (int) Math.min(region.count(), Integer.MAX_VALUE);
+        }
         return message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
     }
 

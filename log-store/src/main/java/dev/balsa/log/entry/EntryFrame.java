@@ -74,7 +74,10 @@ public final class EntryFrame {
     private static final int BATCH_MAGIC_AT = 16;
     private static final int BATCH_CRC_AT = 17;
     private static final int BATCH_CRC_FROM = 21;
+    private static final int BATCH_ATTRIBUTES_AT = 21;
+    private static final int BATCH_TRANSACTIONAL = 0x10;
     private static final int BATCH_LAST_OFFSET_DELTA_AT = 23;
+    private static final int BATCH_PRODUCER_ID_AT = 43;
     private static final int BATCH_RECORD_COUNT_AT = 57;
     private static final byte BATCH_MAGIC = 2;
 
@@ -206,6 +209,16 @@ public final class EntryFrame {
     /** The number of records: 0 for a control entry, and below {@link #offsetCount} for a sparse batch. */
     public static int recordCount(Entry entry) {
         return entry.kind() == EntryKind.DATA ? (int) INT.get(entry.frame(), HEADER_BYTES + BATCH_RECORD_COUNT_AT) : 0;
+    }
+
+    static int recordCount(ByteBuffer batch) {
+        return batch.getInt(BATCH_RECORD_COUNT_AT);
+    }
+
+    /** Returns -1 for a batch outside a transaction. */
+    static long transactionalProducerId(ByteBuffer batch) {
+        boolean isTransactional = (batch.getShort(BATCH_ATTRIBUTES_AT) & BATCH_TRANSACTIONAL) != 0;
+        return isTransactional ? batch.getLong(BATCH_PRODUCER_ID_AT) : -1;
     }
 
     public static long appendTimeMs(Entry entry) {

@@ -1,5 +1,6 @@
 package dev.balsa.log.replica;
 
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.CorruptRange;
@@ -533,12 +534,17 @@ public final class ReplicaLog implements PartitionLog {
 
     @Override
     public StoredEntries readFromOffset(long offset, int maxBytes) throws IOException {
+        return readFromOffset(offset, maxBytes, null);
+    }
+
+    @Override
+    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
         return read(() -> {
             if (offset < compacted.endOffset()) {
                 return StoredEntries.of(compacted.read(offset, maxBytes));
             }
             requireNotMissing(offset);
-            return segments.readFromOffset(offset, maxBytes);
+            return segments.readFromOffset(offset, maxBytes, mapped);
         });
     }
 

@@ -1,5 +1,7 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.MappedRead;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
@@ -123,6 +125,21 @@ final class FrameCursor implements AutoCloseable {
         }
         skip();
         return new StoredEntry(header, buffer.slice(at + EntryFrame.HEADER_BYTES, length - EntryFrame.HEADER_BYTES));
+    }
+
+    /** Maps the entries from the current one on, or returns null if they should be copied. */
+    @Nullable
+    MappedRead map(MappedReads reads, int maxBytes) throws IOException {
+        return reads.open(lease.handle(), position, header(), endPosition, maxBytes);
+    }
+
+    /** Verifies the current entry in the mapping, and advances. The cursor is unusable once the read is closed. */
+    StoredEntry entry(MappedRead read) throws IOException {
+        StoredEntry entry = read.verify(header(), position);
+        buffer = read.loadedBytes();
+        bufferEndPosition = read.loadedEndPosition();
+        skip();
+        return entry;
     }
 
     private void copyTo(byte[] target) throws IOException {

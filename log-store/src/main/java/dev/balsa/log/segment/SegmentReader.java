@@ -1,5 +1,8 @@
 package dev.balsa.log.segment;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.MappedRead;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
@@ -79,8 +82,12 @@ final class SegmentReader {
         }
     }
 
-    /** Like {@link #fromIndex}, starting with the entry that contains {@code offset}. */
-    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes) throws IOException {
+    /**
+     * Like {@link #fromIndex}, starting with the entry that contains {@code offset}.
+     *
+     * @param mapped null to copy all entries
+     */
+    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
         SparseIndex rows = rows(segment);
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.offset(row) <= offset;
@@ -89,11 +96,27 @@ final class SegmentReader {
             while (cursor.header().nextOffset() <= offset) {
                 cursor.skip();
             }
+            // A reader that starts within a batch may have to decode it.
+            MappedRead inFile = mapped == null || cursor.header().baseOffset() < offset ? null : cursor.map(mapped, maxBytes);
+            if (inFile != null) {
+                StoredEntries entries = readMapped(cursor, inFile, maxBytes);
+                return entries != null ? entries : fromOffset(segment, offset, maxBytes, null);
+            }
             ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers);
             long limitPosition = cursor.position() + maxBytes;
             return new StoredEntries(
                     read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(memory, limitPosition)),
                     memory::release);
+        }
+    }
+
+    /** Returns null if the first entry fails. An ordinary read then finds out why, and reports it. */
+    private static @Nullable StoredEntries readMapped(FrameCursor cursor, MappedRead inFile, int maxBytes) {
+        try (inFile) {
+            return new StoredEntries(read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(inFile)), inFile::discardAll);
+        } catch (IOException unreadable) {
+            inFile.discardAll();
+            return null;
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.SegmentFiles;
@@ -496,6 +497,11 @@ public final class SegmentedLog implements AutoCloseable {
      * @throws IOException if {@code offset} is below the log start, or the disk fails
      */
     public StoredEntries readFromOffset(long offset, int maxBytes) throws IOException {
+        return readFromOffset(offset, maxBytes, null);
+    }
+
+    /** As {@link dev.balsa.log.PartitionLog#readFromOffset(long, int, MappedReads)}. */
+    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
         LogView current = readable();
         if (offset >= current.end().nextOffset()) {
             return StoredEntries.NONE;
@@ -505,7 +511,7 @@ public final class SegmentedLog implements AutoCloseable {
                     + current.prefix().startOffset());
         }
         try {
-            return reader.fromOffset(current.segmentForOffset(offset), offset, maxBytes);
+            return reader.fromOffset(current.segmentForOffset(offset), offset, maxBytes, mapped);
         } catch (IOException unreadable) {
             throw reader.translateFailure(unreadable, offset < startOffset(), "offset " + offset);
         }

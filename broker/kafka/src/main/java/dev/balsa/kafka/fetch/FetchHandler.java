@@ -84,6 +84,10 @@ public final class FetchHandler {
                 .whenCompleteAsync(
                         (fetched, thrown) -> {
                             try {
+                                if (fetched != null) {
+                                    // The response may never be encoded, if its client disconnects.
+                                    request.memory().whenClosed(fetched::release);
+                                }
                                 if (session.isIncremental()) {
                                     describeIncremental(fetched, thrown);
                                 } else {
@@ -213,12 +217,12 @@ public final class FetchHandler {
     private void describe(FetchedRecords records, FetchApi.Partition partition, PartitionData result) {
         List<ByteBuffer> batches =
                 SyntheticBatches.withPosition(records, partition.offset(), isolation, request.version());
-        hasRecords |= !batches.isEmpty();
+        hasRecords |= records.hasBatches() || !batches.isEmpty();
         result.setHighWatermark(records.highWatermark())
                 .setLastStableOffset(records.lastStableOffset())
                 .setLogStartOffset(records.logStartOffset())
                 .setPreferredReadReplica(records.preferredReplica().orElse(-1))
-                .setRecords(BatchRecords.of(batches, records::release));
+                .setRecords(BatchRecords.of(records.fileBatches(), batches, records::release));
     }
 
     private void describe(Failure failure, FetchApi.Partition partition, PartitionData result) {

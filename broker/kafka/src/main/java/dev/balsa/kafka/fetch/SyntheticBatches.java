@@ -29,14 +29,14 @@ final class SyntheticBatches {
 
     private SyntheticBatches() {}
 
-    /** Returns the fetched batches, and one that yields no record if the read has passed further offsets. */
+    /** Returns the batches in memory, and one that yields no record if the read has passed further offsets. */
     static List<ByteBuffer> withPosition(FetchedRecords records, long fromOffset, Isolation isolation, int version) {
         if (records.nextOffset() <= records.endOfBatches(fromOffset)) {
             return records.batches();
         }
         long lastOffset = records.nextOffset() - 1;
         boolean hidesMarkers = isolation == Isolation.READ_COMMITTED || version >= FIRST_VERSION_THAT_HIDES_MARKERS;
-        if (!hidesMarkers && records.batches().isEmpty() && fromOffset > 0) {
+        if (!hidesMarkers && !records.hasBatches() && fromOffset > 0) {
             return List.of(passedBatch(fromOffset - 1, lastOffset));
         }
         List<ByteBuffer> batches = new ArrayList<>(records.batches());

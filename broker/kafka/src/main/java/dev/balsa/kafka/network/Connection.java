@@ -1,5 +1,6 @@
 package dev.balsa.kafka.network;
 
+import java.util.List;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.MemoryAccount;
@@ -72,6 +73,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Queue<Exchange> running = new ArrayDeque<>();
     private @Nullable Holder application;
     private @Nullable Exchange waiting;
+    /** The latest {@link FileTransfer}. Later responses wait for it. */
+    private @Nullable ChannelFuture transfer;
+
     private int runningBytes;
     private int unwrittenResponses;
     private long lastProgressNanos = System.nanoTime();
@@ -369,7 +373,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void writeResponses() {
         boolean wrote = false;
-        while (!running.isEmpty() && running.element().isCompleted()) {
+        while (!running.isEmpty() && running.element().isCompleted() && (transfer == null || transfer.isDone())) {
             Exchange exchange = running.remove();
             runningBytes -= exchange.sizeBytes();
             lastProgressNanos = System.nanoTime();
@@ -388,8 +392,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 close(TOKEN_EXPIRED);
             }
             if (!disconnected && !discarding) {
-                for (ByteBuf chunk : exchange.encode(channel.alloc())) {
-                    written = channel.write(chunk);
+                List<ByteBuf> chunks = exchange.encode(channel.alloc());
+                if (exchange.fileParts().isEmpty()) {
+                    for (ByteBuf chunk : chunks) {
+                        written = channel.write(chunk);
+                    }
+                } else {
+                    transfer = FileTransfer.start(channel, chunks, exchange.fileParts());
+                    written = transfer;
                 }
             }
         } catch (BrokerNotAvailableException e) {

@@ -1,5 +1,6 @@
 package dev.balsa.kafka.network;
 
+import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
@@ -105,6 +106,11 @@ final class ConnectionContext implements KafkaConnection {
     @Override
     public boolean speaksKafka() {
         return true;
+    }
+
+    @Override
+    public boolean sendsFiles() {
+        return tls == null && channel instanceof SocketChannel;
     }
 
     @Override

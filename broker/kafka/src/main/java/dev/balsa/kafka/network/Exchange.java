@@ -65,6 +65,7 @@ final class Exchange implements KafkaRequest {
     private Errors outcome = Errors.NONE;
     private @Nullable ApiMessage response;
     private List<Runnable> releases = List.of();
+    private List<FileTransfer.Part> fileParts = List.of();
     private boolean completed;
 
     /**
@@ -218,8 +219,14 @@ final class Exchange implements KafkaRequest {
         }
         List<ByteBuf> frame = writer.encode();
         releases = writer.releases();
+        fileParts = writer.fileParts();
         memory.releaseListing(Long.MAX_VALUE);
         return frame;
+    }
+
+    /** The batches that belong between the buffers from {@link #encode}. */
+    List<FileTransfer.Part> fileParts() {
+        return fileParts;
     }
 
     void cancel() {
@@ -262,6 +269,11 @@ final class Exchange implements KafkaRequest {
     @Override
     public boolean speaksKafka() {
         return true;
+    }
+
+    @Override
+    public boolean sendsFiles() {
+        return key() == ApiKeys.FETCH && connection.sendsFiles();
     }
 
     @Override

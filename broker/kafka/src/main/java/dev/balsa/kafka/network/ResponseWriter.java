@@ -1,5 +1,7 @@
 package dev.balsa.kafka.network;
 
+import java.util.concurrent.Future;
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.kafka.protocol.BatchRecords;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
@@ -18,7 +20,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * Encodes one response into direct buffers that are small enough for the allocator to pool. Batches that are already
- * in direct memory are not copied.
+ * in direct memory are not copied, and those in files are left to a {@link FileTransfer}.
  */
 final class ResponseWriter implements Writable {
     private static final int CHUNK_BYTES = 256 << 10;
@@ -36,6 +38,7 @@ final class ResponseWriter implements Writable {
     private final ApiMessage body;
     private final short version;
     private final List<Runnable> releases = new ArrayList<>();
+    private final List<FileTransfer.Part> fileParts = new ArrayList<>();
     private int unwrittenBytes;
     /** Holds the bytes that follow the chunks. */
     private ByteBuf open = Unpooled.EMPTY_BUFFER;
@@ -76,6 +79,11 @@ final class ResponseWriter implements Writable {
         return releases;
     }
 
+    /** The batches that belong between the buffers of the frame. */
+    List<FileTransfer.Part> fileParts() {
+        return fileParts;
+    }
+
     private void endChunk() {
         if (open.isReadable()) {
             add(open.readRetainedSlice(open.readableBytes()));
@@ -102,6 +110,16 @@ final class ResponseWriter implements Writable {
     public void writeRecords(BaseRecords records) {
         if (records instanceof BatchRecords fetched) {
             boolean isReferenced = false;
+            for (FileBatch batch : fetched.inFiles()) {
+                if (batch.copy().state() == Future.State.SUCCESS) {
+                    writeByteBuffer(batch.copy().resultNow());
+                } else {
+                    endChunk();
+                    unwrittenBytes -= batch.sizeBytes();
+                    fileParts.add(new FileTransfer.Part(chunks.size(), batch));
+                    isReferenced = true;
+                }
+            }
             for (ByteBuffer batch : fetched.batches()) {
                 if (batch.isDirect() && batch.remaining() >= MIN_WRAPPED_BYTES) {
                     endChunk();

@@ -285,6 +285,7 @@ final class DelayedFetch {
             return null;
         }
         router.observer().onFetched(read.request.id().topic(), read.found.batches());
+        router.observer().onFetchedFromFiles(read.request.id().topic(), read.found.fileBatches());
         return new Result.Ok<>(new FetchedRecords(read.found));
     }
 }

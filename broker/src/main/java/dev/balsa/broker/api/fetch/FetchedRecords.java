@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.fetch;
 
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
@@ -31,6 +32,7 @@ public final class FetchedRecords {
     public static FetchedRecords of(List<ByteBuffer> batches, long nextOffset, OffsetBounds bounds) {
         return new FetchedRecords(new ReadOutcome.Found(
                 batches,
+List.of(),
                 batches.stream().mapToLong(ByteBuffer::remaining).sum(),
                 nextOffset,
                 0,
@@ -79,8 +81,24 @@ public final class FetchedRecords {
         return found.batches();
     }
 
+    /**
+     * Takes the place of {@link #batches}, which is then empty. Only a front end that {@link
+     * dev.balsa.broker.api.RequestContext#sendsFiles sends files} gets any.
+     */
+    public List<FileBatch> fileBatches() {
+        return found.fileBatches();
+    }
+
+    /** Whether there are batches, in memory or in files. */
+    public boolean hasBatches() {
+        return found.hasBatches();
+    }
+
     /** The offset after the last batch, or the requested offset if there is none. */
     public long endOfBatches(long fromOffset) {
+        if (!fileBatches().isEmpty()) {
+            return fileBatches().getLast().nextOffset();
+        }
         return batches().isEmpty() ? fromOffset : parse(batches().getLast()).nextOffset();
     }
 

@@ -61,7 +61,7 @@ final class InterceptedFetch {
         for (int i = 0; i < results.size(); i++) {
             FetchApi.Partition asked = request.partitions().get(i);
             if (results.get(i) instanceof Result.Ok<FetchedRecords>(FetchedRecords records)
-                    && !records.batches().isEmpty()) {
+                    && records.hasBatches()) {
                 effects.add(call.effect(
                         asked.id().topic(), asked.id().partition(), asked.offset(), records.nextOffset(), 0));
             }

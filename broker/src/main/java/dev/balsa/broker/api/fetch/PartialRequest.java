@@ -18,6 +18,11 @@ record PartialRequest(RequestContext whole, CompletableFuture<?> response) imple
     }
 
     @Override
+    public boolean sendsFiles() {
+        return whole.sendsFiles();
+    }
+
+    @Override
     public String clientSoftware() {
         return whole.clientSoftware();
     }

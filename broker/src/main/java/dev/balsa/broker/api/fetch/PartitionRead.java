@@ -44,7 +44,7 @@ final class PartitionRead {
 
     /** Whether repeating the read would yield nothing until the partition changes. */
     boolean isIdle(Isolation isolation) {
-        return found != null && found.batches().isEmpty() && !endsLongPoll(isolation) && download() == null;
+        return found != null && !found.hasBatches() && !endsLongPoll(isolation) && download() == null;
     }
 
     /** See {@link ReadOutcome.Found#download}. */
@@ -54,7 +54,7 @@ final class PartitionRead {
     }
 
     void discardBatches() {
-        if (found != null && !found.batches().isEmpty()) {
+        if (found != null && found.hasBatches()) {
             found.memory().close();
             found = found.withoutBatches(request.offset());
         }

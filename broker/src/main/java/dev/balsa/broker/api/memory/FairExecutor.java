@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.memory;
 
+import java.util.concurrent.ThreadPoolExecutor;
 import dev.balsa.broker.limit.Holder;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -18,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * many tasks, however many connections it has. The memory budgets of the calls bound the queues. Thread-safe.
  */
 public final class FairExecutor {
-    /** The threads of the largest pool of a broker, so that one holder can keep all of them busy. */
-    private static final int TASKS_PER_HOLDER = 4;
+    private static final int MIN_TASKS_PER_HOLDER = 4;
 
     private record Task(Object sequence, String holder, Runnable action) {}
 
@@ -36,9 +36,13 @@ public final class FairExecutor {
 
     private final Map<String, Turns> holders = new HashMap<>();
 
-    /** @param pool rejects tasks only during shutdown; they then run on the calling thread */
+    /**
+     * Lets one holder keep all threads of the pool busy.
+     *
+     * @param pool rejects tasks only during shutdown; they then run on the calling thread
+     */
     public FairExecutor(Executor pool) {
-        this(pool, TASKS_PER_HOLDER);
+        this(pool, Math.max(MIN_TASKS_PER_HOLDER, pool instanceof ThreadPoolExecutor threads ? threads.getMaximumPoolSize() : 1));
     }
 
     public FairExecutor(Executor pool, int tasksPerHolder) {

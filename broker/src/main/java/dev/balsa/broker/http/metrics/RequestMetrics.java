@@ -1,5 +1,6 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.admin.ActivitySample;
 import dev.balsa.broker.metric.Metric;
@@ -100,6 +101,15 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         Traffic traffic = traffic(topic);
         traffic.fetchedRecords.add(records);
         traffic.fetchedBytes.add(bytes);
+    }
+
+    @Override
+    public void onFetchedFromFiles(String topic, List<FileBatch> batches) {
+        for (FileBatch batch : batches) {
+            Traffic traffic = traffic(topic);
+            traffic.fetchedRecords.add(batch.recordCount());
+            traffic.fetchedBytes.add(batch.sizeBytes());
+        }
     }
 
     @Override

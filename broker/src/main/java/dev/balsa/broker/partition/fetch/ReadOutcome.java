@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
@@ -13,6 +14,7 @@ public sealed interface ReadOutcome {
     /**
      * @param batches whole batches in offset order, shared with the store and not to be modified; the first may start
      *     before the requested offset
+     * @param fileBatches take the place of {@code batches}, which is then empty, if the request accepts files
      * @param nextOffset the offset for the next read; it also passes aborted batches
      * @param discardedBytes the bytes examined but not returned, if the read filters transactions or met a large batch
      * @param highWatermark every batch ends at or below it
@@ -23,6 +25,7 @@ public sealed interface ReadOutcome {
      */
     record Found(
             List<ByteBuffer> batches,
+            List<FileBatch> fileBatches,
             long sizeBytes,
             long nextOffset,
             long discardedBytes,
@@ -37,7 +40,7 @@ public sealed interface ReadOutcome {
         /** Returns a copy without batches, for when they exceed the response budget. */
         public Found withoutBatches(long offset) {
             return new Found(
-                    List.of(),
+                    List.of(), List.of(),
                     0,
                     offset,
                     0,
@@ -48,6 +51,11 @@ public sealed interface ReadOutcome {
                     preferredReplica,
                     StoredEntries.NONE,
                     download);
+        }
+
+        /** Whether there are batches, in memory or in files. */
+        public boolean hasBatches() {
+            return !batches.isEmpty() || !fileBatches.isEmpty();
         }
 
         /** Returns the offset at which reads stop. */
@@ -63,7 +71,7 @@ public sealed interface ReadOutcome {
         public boolean endsLongPoll(long requestedOffset, Isolation isolation) {
             return preferredReplica.isPresent()
                     || (nextOffset < endOffset(isolation) && download == null)
-                    || (batches.isEmpty() && nextOffset > requestedOffset);
+                    || (!hasBatches() && nextOffset > requestedOffset);
         }
     }
 

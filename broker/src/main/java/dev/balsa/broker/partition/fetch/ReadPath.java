@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAndEpoch;
@@ -25,7 +26,6 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -524,7 +524,7 @@ public final class ReadPath {
         long compactedOffset = log.compacted().endOffset();
         inBackground(
                 coldReads.forOffset(log, request.offset()),
-                () -> readWithPermit(request.offset(), scanBytes),
+                () -> readWithPermit(request.offset(), scanBytes, request.acceptsFiles() ? coldReads.mapped() : null),
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
@@ -549,14 +549,14 @@ public final class ReadPath {
     }
 
     /** Returns empty if the read must be repeated, because too many others have not been charged yet. */
-    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
+    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes, @Nullable MappedReads mapped) throws IOException {
         if (!coldReads.regularReads().awaitRoom(clock.nanos())) {
             return Optional.empty();
         }
-        StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes));
+        StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes, mapped));
         if (scanBytes < MIN_SCAN_BYTES && SparseBatches.hasGap(entries.list())) {
             entries.close();
-            return readWithPermit(offset, MIN_SCAN_BYTES);
+            return readWithPermit(offset, MIN_SCAN_BYTES, mapped);
         }
         if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();
@@ -569,13 +569,14 @@ public final class ReadPath {
     /** Only the first batch can exceed what a request has asked for. */
     private static boolean isLarge(StoredEntries entries) {
         return !entries.list().isEmpty()
-                && entries.list().getFirst().payload().remaining() > LargeReadPermit.MAX_REGULAR_BYTES;
+                && entries.list().getFirst().payloadBytes() > LargeReadPermit.MAX_REGULAR_BYTES;
     }
 
     /** Checks again, because the process may have been paused during the read. */
     private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset) {
         Failure rejection = checkReadable(request);
         if (rejection != null) {
+            entries.close();
             fail(request, rejection);
         } else if (wasCompactedSince(request, compactedOffset) || (!request.isConfirmed() && lacksLease())) {
             entries.close();
@@ -611,7 +612,7 @@ public final class ReadPath {
                                 request.offset(),
                                 entries.list().getLast().header().nextOffset())
                 : AbortedBatches.NONE;
-        List<ByteBuffer> batches = new ArrayList<>();
+        List<StoredEntry> returned = new ArrayList<>();
         long sizeBytes = 0;
         boolean hasProgressEntries = false;
         long nextOffset = minNextOffset;
@@ -626,33 +627,28 @@ public final class ReadPath {
             }
             if (!entry.header().isGap()
                     && !(request.isolation() == Isolation.READ_COMMITTED && aborted.contains(entry))) {
-                ByteBuffer batch = entry.payload();
-                if (sizeBytes + batch.remaining() > request.maxBytes()
-                        && !(batches.isEmpty() && request.minOneBatch())) {
+                if (sizeBytes + entry.payloadBytes() > request.maxBytes()
+                        && !(returned.isEmpty() && request.minOneBatch())) {
                     break;
                 }
-                batches.add(batch);
-                sizeBytes += batch.remaining();
+                returned.add(entry);
+                sizeBytes += entry.payloadBytes();
             }
             nextOffset = entryEnd;
         }
-        boolean isLargeBatchUnused = batches.isEmpty() && payloadBytes(entries) > Entry.MAX_RESIDENT_BYTES;
+        boolean isLargeBatchUnused = returned.isEmpty() && payloadBytes(entries) > Entry.MAX_RESIDENT_BYTES;
         long discardedBytes = request.isolation() == Isolation.READ_COMMITTED
                         || isLargeBatchUnused
                         || SparseBatches.hasGap(entries.list())
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
-        StoredEntries memory = entries;
-        if (discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2)) {
-            // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
-            batches.replaceAll(ReadPath::copy);
-            entries.close();
-            memory = StoredEntries.NONE;
-        }
+        boolean isMostlyUnused = discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2);
+        ReturnedBatches batches = ReturnedBatches.of(entries, returned, isMostlyUnused);
         Callbacks.complete(
                 request.done(),
                 new ReadOutcome.Found(
-                        batches,
+                        batches.inMemory(),
+                        batches.inFiles(),
                         sizeBytes,
                         nextOffset,
                         discardedBytes,
@@ -661,7 +657,7 @@ public final class ReadPath {
                         startOffset(),
                         leadership.term(),
                         OptionalInt.empty(),
-                        memory,
+                        batches.memory(),
                         null));
     }
 
@@ -670,6 +666,7 @@ public final class ReadPath {
         Callbacks.complete(
                 request.done(),
                 new ReadOutcome.Found(
+                        List.of(),
                         List.of(),
                         0,
                         request.offset(),
@@ -685,12 +682,8 @@ public final class ReadPath {
 
     private static long payloadBytes(StoredEntries entries) {
         return entries.list().stream()
-                .mapToLong(entry -> entry.payload().remaining())
+                .mapToLong(StoredEntry::payloadBytes)
                 .sum();
-    }
-
-    private static ByteBuffer copy(ByteBuffer batch) {
-        return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.PartitionLog;
 import java.util.concurrent.Executor;
 
@@ -9,12 +11,17 @@ import java.util.concurrent.Executor;
  *
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
+ * @param mapped for readers that can send batches from their files; null to copy all batches
  */
-public record ReadPools(Executor general, Executor backlog, LargeReadPermit largeReads, UnchargedReads regularReads) {
+public record ReadPools(Executor general, Executor backlog, @Nullable MappedReads mapped, LargeReadPermit largeReads, UnchargedReads regularReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
 
     public ReadPools(Executor general, Executor backlog) {
-        this(general, backlog, new LargeReadPermit(), new UnchargedReads());
+        this(general, backlog, null);
+    }
+
+    public ReadPools(Executor general, Executor backlog, @Nullable MappedReads mapped) {
+        this(general, backlog, mapped, new LargeReadPermit(), new UnchargedReads());
     }
 
     /** Uses one executor for all reads. */

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param minOneBatch return the first batch even if it exceeds the limit
  * @param leaderEpoch the required term, or 0 for any
  * @param mayDownload whether to start the download of tiered records that are not cached
+ * @param acceptsFiles whether the result may have {@link ReadOutcome.Found#fileBatches}
  * @param isConfirmed whether the leader has had a lease or a ReadIndex round since the client's request arrived
  * @param onNoLease called instead of {@code done} if the leader needs a ReadIndex round; null to wait for the round
  * @param done called once, on the event loop; must not block
@@ -23,6 +24,7 @@ public record ReadRequest(
         Isolation isolation,
         ReadPreference preference,
         boolean mayDownload,
+        boolean acceptsFiles,
         boolean isConfirmed,
         @Nullable Runnable onNoLease,
         Consumer<ReadOutcome> done) {
@@ -34,11 +36,11 @@ public record ReadRequest(
             int leaderEpoch,
             Isolation isolation,
             Consumer<ReadOutcome> done) {
-        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, false, null, done);
+        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, false, false, null, done);
     }
 
     ReadRequest confirmed() {
         return new ReadRequest(
-                offset, maxBytes, minOneBatch, leaderEpoch, isolation, preference, mayDownload, true, onNoLease, done);
+                offset, maxBytes, minOneBatch, leaderEpoch, isolation, preference, mayDownload, acceptsFiles, true, onNoLease, done);
     }
 }

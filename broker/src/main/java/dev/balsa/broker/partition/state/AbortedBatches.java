@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.state;
 
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.StoredEntry;
@@ -28,6 +29,11 @@ public final class AbortedBatches {
         }
         if (ranges.isEmpty()) {
             return false;
+        }
+        FileBatch inFile = entry.inFile();
+        if (inFile != null) {
+            long producerId = inFile.transactionalProducerId();
+            return producerId >= 0 && contains(producerId, entry.header().baseOffset());
         }
         try {
             RecordBatch batch = RecordBatch.of(entry.payload());

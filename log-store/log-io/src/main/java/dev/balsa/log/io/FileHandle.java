@@ -1,5 +1,6 @@
 package dev.balsa.log.io;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -13,6 +14,17 @@ public interface FileHandle extends AutoCloseable {
 
     /** Reads until {@code target} is full or the file ends; returns the number of bytes read, 0 at the end. */
     int read(ByteBuffer target, long position) throws IOException;
+
+    /**
+     * Maps a range of the file, which the caller must close. Blocks.
+     *
+     * @param bytes at least 1
+     * @return null if the range should be {@link #read} instead: the platform cannot map it safely, it seems not to be
+     *     cached, or the file is shorter or gone
+     */
+    default @Nullable MappedRange map(long position, int bytes) throws IOException {
+        return null;
+    }
 
     /** Makes the content durable (fdatasync). An error is final: never retry, the pages may be marked clean already. */
     void force() throws IOException;

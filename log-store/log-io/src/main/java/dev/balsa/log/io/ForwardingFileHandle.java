@@ -1,5 +1,6 @@
 package dev.balsa.log.io;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -19,6 +20,11 @@ public abstract class ForwardingFileHandle implements FileHandle {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
         return file.read(target, position);
+    }
+
+    @Override
+    public @Nullable MappedRange map(long position, int bytes) throws IOException {
+        return file.map(position, bytes);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.balsa.log.io;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -45,6 +46,20 @@ final class NioFileHandle implements FileHandle {
             total += count;
         }
         return total;
+    }
+
+    @Override
+    public @Nullable MappedRange map(long position, int bytes) throws IOException {
+        MappedRange range = cache.mappings.map(path, position, bytes);
+        if (range != null) {
+            try {
+                windows.beforeRead(path, this, position, bytes, /* endsInCache= */ true);
+            } catch (IOException | RuntimeException e) {
+                range.close();
+                throw e;
+            }
+        }
+        return range;
     }
 
     @Override

@@ -23,6 +23,8 @@ final class PageCache implements ColdWindows.Pages {
     /** Linux shortens a larger request to the device's read-ahead size, of which this is the default. */
     private static final long PREFETCH_BYTES = 128 << 10;
 
+    final FileMappings mappings;
+
     private final SymbolLookup symbols;
 
     /** Linked lazily, which saves 100 ms at startup. */
@@ -37,6 +39,7 @@ final class PageCache implements ColdWindows.Pages {
     }
 
     PageCache(String osName, SymbolLookup symbols) {
+        this.mappings = new FileMappings(osName, symbols);
         this.symbols = symbols;
         this.supported = osName.equals("Linux");
     }
