@@ -1,6 +1,5 @@
 package dev.balsa.log;
 
-import org.jspecify.annotations.Nullable;
 import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.log.Entry;
@@ -9,6 +8,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The log of one replica: a Raft log that can also be read by offset and timestamp, compacted and repaired. It changes

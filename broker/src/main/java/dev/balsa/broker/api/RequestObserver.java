@@ -1,8 +1,8 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.entry.FileBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
 

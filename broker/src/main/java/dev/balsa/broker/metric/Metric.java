@@ -39,9 +39,12 @@ public enum Metric {
     FETCH_RECORDS(Type.COUNTER, "Records in the batches read from replicas on this broker.", "topic"),
     FETCH_BYTES(Type.COUNTER, "Size of the fetched record batches, after compression.", "topic"),
     FETCH_SENDFILE_BYTES(Type.COUNTER, "Size of the record batches that the Kafka listener has sent with `sendfile`."),
-    FETCH_SENDFILE_EXPIRED_BYTES(Type.COUNTER, "Size of the batches that were verified again and copied instead, because their client was slow or they had"
-     + " left the page cache."),
-    FETCH_SENDFILE_OPEN_FILES(Type.GAUGE, "Segment files that are open for responses. At 128, further fetches copy their batches."),
+    FETCH_SENDFILE_EXPIRED_BYTES(
+            Type.COUNTER,
+            "Size of the batches that were verified again and copied instead, because their client was slow or they had"
+                    + " left the page cache."),
+    FETCH_SENDFILE_OPEN_FILES(
+            Type.GAUGE, "Segment files that are open for responses. At 128, further fetches copy their batches."),
     FETCH_ERRORS(Type.COUNTER, "Partitions that failed in a fetch.", "reason"),
 
     BROKERS(

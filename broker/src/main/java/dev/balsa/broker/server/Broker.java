@@ -68,7 +68,8 @@ public final class Broker implements AutoCloseable {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
             BrokerPlatform platform = faults.dependencies().platform();
-            BrokerThreads threads = BrokerThreads.start(platform, PoolSizes.of(platform.cores(), storage.heap()), resources);
+            BrokerThreads threads =
+                    BrokerThreads.start(platform, PoolSizes.of(platform.cores(), storage.heap()), resources);
             metadata = new MetadataPublisher(storage.loaded());
             stores = new ObjectStores(settings.config(), faults.dependencies(), storage, metadata, threads, resources);
             context = new BrokerContext(

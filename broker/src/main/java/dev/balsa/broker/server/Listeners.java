@@ -60,7 +60,8 @@ final class Listeners {
                 control.connections.sockets().inboundBytes(),
                 layer.api().access()::holder);
         budget = control.connections;
-        workers = new FairExecutor(context.threads().calls(), context.threads().sizes().calls());
+        workers = new FairExecutor(
+                context.threads().calls(), context.threads().sizes().calls());
         readiness.publish(false);
         List<ListenerConfig> grpc = settings.listeners(ListenerProtocol.GRPC);
         var addresses = new BrokerAddresses(

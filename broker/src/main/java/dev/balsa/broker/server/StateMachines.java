@@ -1,7 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.log.entry.MappedReads;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.CompactionHealth;
 import dev.balsa.broker.cluster.health.DivergenceHealth;
@@ -37,6 +35,7 @@ import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
@@ -56,6 +55,7 @@ import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SpacePriority;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;

@@ -259,7 +259,17 @@ class RemoteReadTest {
         for (long nextOffset : List.of(0, 3)) {
             var read = new ResultCaptor<ReadOutcome>();
             fixture.replica.read(new ReadRequest(
-                    0, MIB, true, 0, Isolation.READ_COMMITTED, ReadPreference.ANY_REPLICA, true, false, false, null, read));
+                    0,
+                    MIB,
+                    true,
+                    0,
+                    Isolation.READ_COMMITTED,
+                    ReadPreference.ANY_REPLICA,
+                    true,
+                    false,
+                    false,
+                    null,
+                    read));
             settle();
             assertEquals(nextOffset, read.get(ReadOutcome.Found.class).nextOffset());
         }

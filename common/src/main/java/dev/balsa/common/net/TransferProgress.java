@@ -1,12 +1,12 @@
 package dev.balsa.common.net;
 
-import io.grpc.netty.shaded.io.netty.channel.FileRegion;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelProgressiveFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelProgressiveFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.channel.FileRegion;
 
 /**
  * Reports each {@link #STEP_BYTES} that a socket has received or accepted for sending, which tells a slow connection

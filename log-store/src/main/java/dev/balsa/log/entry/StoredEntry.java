@@ -1,8 +1,8 @@
 package dev.balsa.log.entry;
 
-import org.jspecify.annotations.Nullable;
 import dev.balsa.raft.log.Entry;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A verified entry that may share its buffer with others.
@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
  * @param payload a view from position 0 to the limit; must not be modified. It may be direct.
  * @param inFile takes the place of the payload, which is then empty, in the data entries of a {@link MappedRead}
  */
-public record StoredEntry(EntryHeader header, ByteBuffer payload, @Nullable FileBatch inFile) {
+public record StoredEntry(
+        EntryHeader header, ByteBuffer payload, @Nullable FileBatch inFile) {
     public StoredEntry(EntryHeader header, ByteBuffer payload) {
         this(header, payload, null);
     }

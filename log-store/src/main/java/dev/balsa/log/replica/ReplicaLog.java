@@ -1,6 +1,5 @@
 package dev.balsa.log.replica;
 
-import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.CorruptRange;
@@ -11,6 +10,7 @@ import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.schedule.BackgroundTask;

@@ -1,10 +1,10 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.entry.MappedReads;
-import dev.balsa.log.entry.MappedRead;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.log.entry.MappedRead;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;

@@ -1,12 +1,11 @@
 package dev.balsa.log.segment;
 
-import org.jspecify.annotations.Nullable;
-import dev.balsa.log.entry.MappedReads;
-import dev.balsa.log.entry.MappedRead;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.log.entry.MappedRead;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.ParallelIo;
 import dev.balsa.raft.log.Entry;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Finds and reads entries in the segments of one log. Thread-safe. */
 final class SegmentReader {
@@ -87,7 +87,8 @@ final class SegmentReader {
      *
      * @param mapped null to copy all entries
      */
-    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
+    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes, @Nullable MappedReads mapped)
+            throws IOException {
         SparseIndex rows = rows(segment);
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.offset(row) <= offset;
@@ -97,7 +98,8 @@ final class SegmentReader {
                 cursor.skip();
             }
             // A reader that starts within a batch may have to decode it.
-            MappedRead inFile = mapped == null || cursor.header().baseOffset() < offset ? null : cursor.map(mapped, maxBytes);
+            MappedRead inFile =
+                    mapped == null || cursor.header().baseOffset() < offset ? null : cursor.map(mapped, maxBytes);
             if (inFile != null) {
                 StoredEntries entries = readMapped(cursor, inFile, maxBytes);
                 return entries != null ? entries : fromOffset(segment, offset, maxBytes, null);
@@ -113,7 +115,8 @@ final class SegmentReader {
     /** Returns null if the first entry fails. An ordinary read then finds out why, and reports it. */
     private static @Nullable StoredEntries readMapped(FrameCursor cursor, MappedRead inFile, int maxBytes) {
         try (inFile) {
-            return new StoredEntries(read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(inFile)), inFile::discardAll);
+            return new StoredEntries(
+                    read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(inFile)), inFile::discardAll);
         } catch (IOException unreadable) {
             inFile.discardAll();
             return null;

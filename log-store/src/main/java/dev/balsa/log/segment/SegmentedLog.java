@@ -1,11 +1,11 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.SyncFailedException;

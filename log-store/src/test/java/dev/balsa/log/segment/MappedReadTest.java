@@ -1,6 +1,5 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.entry.TestEntries;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -17,6 +16,7 @@ import dev.balsa.log.entry.FileBatch;
 import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.MappedRange;
 import dev.balsa.log.io.NioFileIo;

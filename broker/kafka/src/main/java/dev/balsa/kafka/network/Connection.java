@@ -1,6 +1,5 @@
 package dev.balsa.kafka.network;
 
-import java.util.List;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.MemoryAccount;
@@ -23,6 +22,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;

@@ -1,6 +1,5 @@
 package dev.balsa.kafka.network;
 
-import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
@@ -9,6 +8,7 @@ import dev.balsa.broker.security.access.Principal;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;

@@ -1,14 +1,14 @@
 package dev.balsa.kafka.network;
 
-import java.util.concurrent.Future;
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.kafka.protocol.BatchRecords;
+import dev.balsa.log.entry.FileBatch;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;

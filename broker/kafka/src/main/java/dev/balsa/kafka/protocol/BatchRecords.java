@@ -12,7 +12,8 @@ import org.apache.kafka.common.record.internal.RecordsSend;
  * @param inFiles precede {@code batches}
  * @param release is run once the response has been written
  */
-public record BatchRecords(List<FileBatch> inFiles, List<ByteBuffer> batches, int sizeInBytes, Runnable release) implements BaseRecords {
+public record BatchRecords(List<FileBatch> inFiles, List<ByteBuffer> batches, int sizeInBytes, Runnable release)
+        implements BaseRecords {
     public static BatchRecords of(List<ByteBuffer> batches, Runnable release) {
         return of(List.of(), batches, release);
     }

@@ -1,6 +1,5 @@
 package dev.balsa.kafka.fetch;
 
-import dev.balsa.broker.security.CertificateAuthority;
 import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.broker.server.LocalBrokers;
 import dev.balsa.kafka.KafkaTestCluster;
 import dev.balsa.kafka.RawClient;
@@ -109,7 +109,8 @@ class SendfileFetchTest {
 
     private void send(KafkaProducer<String, String> producer, int sizeBytes) throws Exception {
         written.add(value(written.size(), sizeBytes));
-        producer.send(new ProducerRecord<>(PARTITION.topic(), written.getLast())).get();
+        producer.send(new ProducerRecord<>(PARTITION.topic(), written.getLast()))
+                .get();
     }
 
     private void write(int count) throws Exception {
@@ -129,8 +130,7 @@ class SendfileFetchTest {
     }
 
     private long metric(int broker, String name) throws IOException {
-        var url = URI.create(
-                "http://127.0.0." + broker + ":" + (cluster.kafkaPort(1) + HTTP_PORT_OFFSET) + "/metrics");
+        var url = URI.create("http://127.0.0." + broker + ":" + (cluster.kafkaPort(1) + HTTP_PORT_OFFSET) + "/metrics");
         try (var body = url.toURL().openStream()) {
             return new String(body.readAllBytes(), ISO_8859_1)
                     .lines()
@@ -163,7 +163,8 @@ class SendfileFetchTest {
         int offset = fromOffset;
         for (var record : FetchResponse.recordsOrFail(fetched).records()) {
             assertEquals(offset, record.offset());
-            assertTrue(ByteBuffer.wrap(written.get(offset++).getBytes(ISO_8859_1)).equals(record.value()));
+            assertTrue(
+                    ByteBuffer.wrap(written.get(offset++).getBytes(ISO_8859_1)).equals(record.value()));
         }
         return offset - fromOffset;
     }
@@ -178,8 +179,8 @@ class SendfileFetchTest {
 
     private Path segment(int broker) throws IOException {
         try (Stream<Path> files = Files.walk(directory.resolve("broker-" + broker))) {
-            return files.filter(file -> file.toString().endsWith(".log")
-                            && file.toString().contains(PARTITION.topic()))
+            return files.filter(file ->
+                            file.toString().endsWith(".log") && file.toString().contains(PARTITION.topic()))
                     .sorted()
                     .findFirst()
                     .orElseThrow();

@@ -128,7 +128,8 @@ class FileTransferTest {
         assertEquals(2 * BATCH, sentBytes.get());
         assertTrue(file.isOpen());
         assertTrue(progress.get() > 2, "a slow client must not look stalled");
-        assertFalse(channel instanceof EpollSocketChannel socket && socket.config().isTcpCork());
+        assertFalse(
+                channel instanceof EpollSocketChannel socket && socket.config().isTcpCork());
     }
 
     @Test

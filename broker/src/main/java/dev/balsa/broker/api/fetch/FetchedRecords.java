@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -32,7 +32,7 @@ public final class FetchedRecords {
     public static FetchedRecords of(List<ByteBuffer> batches, long nextOffset, OffsetBounds bounds) {
         return new FetchedRecords(new ReadOutcome.Found(
                 batches,
-List.of(),
+                List.of(),
                 batches.stream().mapToLong(ByteBuffer::remaining).sum(),
                 nextOffset,
                 0,

@@ -60,8 +60,7 @@ final class InterceptedFetch {
         List<Effect> effects = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             FetchApi.Partition asked = request.partitions().get(i);
-            if (results.get(i) instanceof Result.Ok<FetchedRecords>(FetchedRecords records)
-                    && records.hasBatches()) {
+            if (results.get(i) instanceof Result.Ok<FetchedRecords>(FetchedRecords records) && records.hasBatches()) {
                 effects.add(call.effect(
                         asked.id().topic(), asked.id().partition(), asked.offset(), records.nextOffset(), 0));
             }

@@ -112,7 +112,7 @@ final class ReadRound {
                             request.isolation(),
                             request.preference(),
                             downloads < MAX_DOWNLOADS,
-context.sendsFiles(),
+                            context.sendsFiles(),
                             attempt.read.isConfirmed,
                             () -> {
                                 attempt.lacksLease = true;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.memory;
 
-import java.util.concurrent.ThreadPoolExecutor;
 import dev.balsa.broker.limit.Holder;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -10,6 +9,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,11 @@ public final class FairExecutor {
      * @param pool rejects tasks only during shutdown; they then run on the calling thread
      */
     public FairExecutor(Executor pool) {
-        this(pool, Math.max(MIN_TASKS_PER_HOLDER, pool instanceof ThreadPoolExecutor threads ? threads.getMaximumPoolSize() : 1));
+        this(
+                pool,
+                Math.max(
+                        MIN_TASKS_PER_HOLDER,
+                        pool instanceof ThreadPoolExecutor threads ? threads.getMaximumPoolSize() : 1));
     }
 
     public FairExecutor(Executor pool, int tasksPerHolder) {

@@ -1,6 +1,5 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.admin.ActivitySample;
 import dev.balsa.broker.metric.Metric;
@@ -10,6 +9,7 @@ import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.FileBatch;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -40,7 +40,8 @@ public sealed interface ReadOutcome {
         /** Returns a copy without batches, for when they exceed the response budget. */
         public Found withoutBatches(long offset) {
             return new Found(
-                    List.of(), List.of(),
+                    List.of(),
+                    List.of(),
                     0,
                     offset,
                     0,

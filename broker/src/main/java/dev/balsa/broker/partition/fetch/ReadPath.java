@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.log.entry.MappedReads;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAndEpoch;
@@ -18,6 +17,7 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.raft.log.Entry;
@@ -549,7 +549,8 @@ public final class ReadPath {
     }
 
     /** Returns empty if the read must be repeated, because too many others have not been charged yet. */
-    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes, @Nullable MappedReads mapped) throws IOException {
+    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes, @Nullable MappedReads mapped)
+            throws IOException {
         if (!coldReads.regularReads().awaitRoom(clock.nanos())) {
             return Optional.empty();
         }
@@ -642,7 +643,8 @@ public final class ReadPath {
                         || SparseBatches.hasGap(entries.list())
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
-        boolean isMostlyUnused = discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2);
+        boolean isMostlyUnused =
+                discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2);
         ReturnedBatches batches = ReturnedBatches.of(entries, returned, isMostlyUnused);
         Callbacks.complete(
                 request.done(),
@@ -681,9 +683,7 @@ public final class ReadPath {
     }
 
     private static long payloadBytes(StoredEntries entries) {
-        return entries.list().stream()
-                .mapToLong(StoredEntry::payloadBytes)
-                .sum();
+        return entries.list().stream().mapToLong(StoredEntry::payloadBytes).sum();
     }
 
     /**

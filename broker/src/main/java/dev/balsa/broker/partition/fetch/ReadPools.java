@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.fetch;
 
-import org.jspecify.annotations.Nullable;
-import dev.balsa.log.entry.MappedReads;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.entry.MappedReads;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking reads. Consumers that are far behind wait for the disk, so they have threads and a queue of their own.
@@ -13,7 +13,12 @@ import java.util.concurrent.Executor;
  * @param backlog for reads far behind the end
  * @param mapped for readers that can send batches from their files; null to copy all batches
  */
-public record ReadPools(Executor general, Executor backlog, @Nullable MappedReads mapped, LargeReadPermit largeReads, UnchargedReads regularReads) {
+public record ReadPools(
+        Executor general,
+        Executor backlog,
+        @Nullable MappedReads mapped,
+        LargeReadPermit largeReads,
+        UnchargedReads regularReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
 
     public ReadPools(Executor general, Executor backlog) {

@@ -36,11 +36,32 @@ public record ReadRequest(
             int leaderEpoch,
             Isolation isolation,
             Consumer<ReadOutcome> done) {
-        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, false, false, null, done);
+        this(
+                offset,
+                maxBytes,
+                minOneBatch,
+                leaderEpoch,
+                isolation,
+                ReadPreference.LEADER,
+                true,
+                false,
+                false,
+                null,
+                done);
     }
 
     ReadRequest confirmed() {
         return new ReadRequest(
-                offset, maxBytes, minOneBatch, leaderEpoch, isolation, preference, mayDownload, acceptsFiles, true, onNoLease, done);
+                offset,
+                maxBytes,
+                minOneBatch,
+                leaderEpoch,
+                isolation,
+                preference,
+                mayDownload,
+                acceptsFiles,
+                true,
+                onNoLease,
+                done);
     }
 }

@@ -40,7 +40,8 @@ record ReturnedBatches(List<ByteBuffer> inMemory, List<FileBatch> inFiles, Store
                 continue;
             }
             if (batches.size() < returned.size()
-                    && returned.get(batches.size()).header().index() == entry.header().index()) {
+                    && returned.get(batches.size()).header().index()
+                            == entry.header().index()) {
                 batches.add(batch);
             } else {
                 batch.discard();

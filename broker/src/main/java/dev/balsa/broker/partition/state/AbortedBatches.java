@@ -1,8 +1,8 @@
 package dev.balsa.broker.partition.state;
 
-import dev.balsa.log.entry.FileBatch;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.FileBatch;
 import dev.balsa.log.entry.StoredEntry;
 import java.util.HashMap;
 import java.util.Map;

@@ -84,7 +84,8 @@ final class ColdWindows {
         if (touch(window)) {
             return false;
         }
-        boolean isCold = !isCached && window.position + WINDOW_BYTES <= file.size()
+        boolean isCold = !isCached
+                && window.position + WINDOW_BYTES <= file.size()
                 && !pages.isCached(window.path, window.position, WINDOW_BYTES)
                 && countMiss(window) <= MAX_MISSES;
         Window replaced = add(isCold ? cold : warm, window);

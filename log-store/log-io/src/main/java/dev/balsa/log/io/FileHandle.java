@@ -1,8 +1,8 @@
 package dev.balsa.log.io;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An open file, safe for concurrent positional reads. Never interrupt a thread that is using it: an interrupt closes

@@ -1,8 +1,8 @@
 package dev.balsa.log.io;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link FileHandle} decorator that forwards every call; subclasses override selected methods. */
 public abstract class ForwardingFileHandle implements FileHandle {

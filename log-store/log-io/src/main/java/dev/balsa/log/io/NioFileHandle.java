@@ -1,10 +1,10 @@
 package dev.balsa.log.io;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link FileHandle} backed by a {@link FileChannel}. */
 final class NioFileHandle implements FileHandle {

@@ -2,20 +2,25 @@ package dev.balsa.log.io;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.lang.foreign.Linker;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures page cache residency with util-linux's {@code fincore}. */
 @Tag("full")
@@ -88,28 +93,39 @@ class PageCacheTest {
     }
 
     @Test
-    void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing() throws Exception {
+    void nothingIsMappedWithoutLinuxOrItsFunctions() throws Exception {
+        Path path = Files.write(directory.resolve("file"), new byte[10]);
+        assertNull(new FileMappings("Mac OS X", Linker.nativeLinker().defaultLookup()).map(path, 0, 10));
+        assertNull(new FileMappings("Linux", _ -> Optional.empty()).map(path, 0, 10));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing(boolean maps) throws Exception {
         Path path = directory.resolve("file");
         try (FileHandle file = new NioFileIo().create(path)) {
             file.write(ByteBuffer.allocate(64 * SIZE_BYTES), 0);
             file.force();
-            readWithSmallBudget(path);
+            readWithSmallBudget(path, maps);
             assertEquals(file.size(), cachedBytes(path));
             file.dropPageCache();
-            readWithSmallBudget(path);
+            readWithSmallBudget(path, maps);
             long kept = cachedBytes(path);
             assertTrue(kept <= file.size() / 2, kept + " bytes in memory");
         }
     }
 
-    private static void readWithSmallBudget(Path path) throws IOException {
+    private static void readWithSmallBudget(Path path, boolean maps) throws IOException {
         PageCache cache = new PageCache();
         ColdWindows windows = new ColdWindows(cache);
         windows.setBudget(4L * SIZE_BYTES);
         ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
         try (FileHandle file = new NioFileHandle(FileChannel.open(path), path, cache, windows)) {
             for (long position = 0; position < file.size(); ) {
-                position += file.read(buffer.clear(), position);
+                try (MappedRange range = maps ? file.map(position, buffer.capacity()) : null) {
+                    boolean isMapped = range != null && range.populate(buffer.capacity());
+                    position += isMapped ? buffer.capacity() : file.read(buffer.clear(), position);
+                }
             }
         }
     }
