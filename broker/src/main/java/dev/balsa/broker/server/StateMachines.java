@@ -233,10 +233,10 @@ final class StateMachines {
     private ReadPools readPools() {
         BrokerThreads threads = context.threads();
         var mapped = new MappedReads(context.clock(), threads.coldReads(), threads::scheduleUnlessStopped);
-        context.resources().onClose("mapped reads", mapped::close);
+        context.resources().onClose("mapped reads", mapped);
         context.monitors().metrics.add(samples -> {
-            samples.add(Metric.FETCH_SENDFILE_BYTES, mapped.sentBytes());
-            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, mapped.copiedBytes());
+            samples.add(Metric.FETCH_SENDFILE_BYTES, (double) mapped.sentBytes());
+            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, (double) mapped.copiedBytes());
             samples.add(Metric.FETCH_SENDFILE_OPEN_FILES, mapped.openCount());
         });
         return new ReadPools(threads.coldReads(), threads.backlogReads(), mapped);

@@ -202,13 +202,13 @@ final class SimulatedPlatform implements BrokerPlatform {
         return new SimulatedBrokerNetwork(network, process);
     }
 
-    /** The default heap, so that a run does not depend on the heap of the simulator. */
     /** Fixed, so that a seed runs the same way on every machine. */
     @Override
     public int cores() {
         return 2;
     }
 
+    /** The default heap, so that a run does not depend on the heap of the simulator. */
     @Override
     public long heapBytes() {
         return 1L << 30;

@@ -1,5 +1,6 @@
 package dev.balsa.log.entry;
 
+import java.util.Iterator;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.MappedRange;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -146,9 +147,9 @@ public final class MappedReads implements AutoCloseable {
     }
 
     private void closeUnused() {
-        for (MappedRead read : open) {
-            if (read.closeIfUnused()) {
-                open.remove(read);
+        for (Iterator<MappedRead> each = open.iterator(); each.hasNext(); ) {
+            if (each.next().closeIfUnused()) {
+                each.remove();
                 permits.release();
             }
         }
