@@ -1,10 +1,10 @@
 package dev.balsa.log.entry;
 
-import java.util.Iterator;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.MappedRange;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
+import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
