@@ -35,6 +35,7 @@ import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
@@ -54,6 +55,7 @@ import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SpacePriority;
+import dev.balsa.log.entry.MappedReads;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -228,13 +230,24 @@ final class StateMachines {
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata, successors);
     }
 
-    private PartitionDependencies partitionDependencies(Replication replication, Features features) {
+    private ReadPools readPools() {
+        BrokerThreads threads = context.threads();
+        var mapped = new MappedReads(context.clock(), threads.coldReads(), threads::scheduleUnlessStopped);
+        context.resources().onClose("mapped reads", mapped);
+        context.monitors().metrics.add(samples -> {
+            samples.add(Metric.FETCH_SENDFILE_BYTES, (double) mapped.sentBytes());
+            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, (double) mapped.copiedBytes());
+            samples.add(Metric.FETCH_SENDFILE_OPEN_FILES, mapped.openCount());
+        });
+        return new ReadPools(threads.coldReads(), threads.backlogReads(), mapped);
+    }
 
+    private PartitionDependencies partitionDependencies(Replication replication, Features features) {
         return new PartitionDependencies(
                 context.clock(),
                 partitionStates,
                 leaderships::observe,
-                new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
+                readPools(),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,

@@ -202,6 +202,12 @@ final class SimulatedPlatform implements BrokerPlatform {
         return new SimulatedBrokerNetwork(network, process);
     }
 
+    /** Fixed, so that a seed runs the same way on every machine. */
+    @Override
+    public int cores() {
+        return 2;
+    }
+
     /** The default heap, so that a run does not depend on the heap of the simulator. */
     @Override
     public long heapBytes() {

@@ -6,6 +6,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelProgressiveFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelProgressiveFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.channel.FileRegion;
 
 /**
  * Reports each {@link #STEP_BYTES} that a socket has received or accepted for sending, which tells a slow connection
@@ -51,6 +52,9 @@ public final class TransferProgress extends ChannelDuplexHandler {
     }
 
     private static int sizeBytes(Object message) {
+        if (message instanceof FileRegion region) {
+            return (int) Math.min(region.count(), Integer.MAX_VALUE);
+        }
         return message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
     }
 

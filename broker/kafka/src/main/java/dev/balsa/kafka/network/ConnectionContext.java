@@ -8,6 +8,7 @@ import dev.balsa.broker.security.access.Principal;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -105,6 +106,11 @@ final class ConnectionContext implements KafkaConnection {
     @Override
     public boolean speaksKafka() {
         return true;
+    }
+
+    @Override
+    public boolean sendsFiles() {
+        return tls == null && channel instanceof SocketChannel;
     }
 
     @Override

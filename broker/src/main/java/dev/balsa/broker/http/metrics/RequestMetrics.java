@@ -9,6 +9,7 @@ import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.FileBatch;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import java.nio.ByteBuffer;
@@ -100,6 +101,15 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         Traffic traffic = traffic(topic);
         traffic.fetchedRecords.add(records);
         traffic.fetchedBytes.add(bytes);
+    }
+
+    @Override
+    public void onFetchedFromFiles(String topic, List<FileBatch> batches) {
+        for (FileBatch batch : batches) {
+            Traffic traffic = traffic(topic);
+            traffic.fetchedRecords.add(batch.recordCount());
+            traffic.fetchedBytes.add(batch.sizeBytes());
+        }
     }
 
     @Override

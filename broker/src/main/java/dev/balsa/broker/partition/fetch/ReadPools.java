@@ -1,7 +1,9 @@
 package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.entry.MappedReads;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking reads. Consumers that are far behind wait for the disk, so they have threads and a queue of their own.
@@ -9,12 +11,22 @@ import java.util.concurrent.Executor;
  *
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
+ * @param mapped for readers that can send batches from their files; null to copy all batches
  */
-public record ReadPools(Executor general, Executor backlog, LargeReadPermit largeReads, UnchargedReads regularReads) {
+public record ReadPools(
+        Executor general,
+        Executor backlog,
+        @Nullable MappedReads mapped,
+        LargeReadPermit largeReads,
+        UnchargedReads regularReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
 
     public ReadPools(Executor general, Executor backlog) {
-        this(general, backlog, new LargeReadPermit(), new UnchargedReads());
+        this(general, backlog, null);
+    }
+
+    public ReadPools(Executor general, Executor backlog, @Nullable MappedReads mapped) {
+        this(general, backlog, mapped, new LargeReadPermit(), new UnchargedReads());
     }
 
     /** Uses one executor for all reads. */

@@ -2,6 +2,7 @@ package dev.balsa.log.io;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link FileHandle} decorator that forwards every call; subclasses override selected methods. */
 public abstract class ForwardingFileHandle implements FileHandle {
@@ -19,6 +20,11 @@ public abstract class ForwardingFileHandle implements FileHandle {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
         return file.read(target, position);
+    }
+
+    @Override
+    public @Nullable MappedRange map(long position, int bytes) throws IOException {
+        return file.map(position, bytes);
     }
 
     @Override

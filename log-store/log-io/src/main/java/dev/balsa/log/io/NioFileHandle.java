@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link FileHandle} backed by a {@link FileChannel}. */
 final class NioFileHandle implements FileHandle {
@@ -45,6 +46,20 @@ final class NioFileHandle implements FileHandle {
             total += count;
         }
         return total;
+    }
+
+    @Override
+    public @Nullable MappedRange map(long position, int bytes) throws IOException {
+        MappedRange range = cache.mappings.map(path, position, bytes);
+        if (range != null) {
+            try {
+                windows.beforeRead(path, this, position, bytes, /* endsInCache= */ true);
+            } catch (IOException | RuntimeException e) {
+                range.close();
+                throw e;
+            }
+        }
+        return range;
     }
 
     @Override
