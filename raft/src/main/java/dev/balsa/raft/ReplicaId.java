@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
  * directory ids).
  */
 public record ReplicaId(int brokerId, UUID incarnation) implements Comparable<ReplicaId> {
+    /** Orders other replicas on a ring of broker ids that starts after this one: the next has the lowest distance. */
+    public long ringDistanceTo(ReplicaId other) {
+        return Integer.toUnsignedLong(other.brokerId - brokerId);
+    }
+
     /** Hand-written because it runs for every message and the generated version is several times slower. */
     @Override
     public boolean equals(@Nullable Object other) {

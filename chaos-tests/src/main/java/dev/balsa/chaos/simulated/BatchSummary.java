@@ -48,6 +48,7 @@ public final class BatchSummary {
                     Stream.<Counter>of(
                                     Invariant.MEMBERSHIP,
                                     Invariant.HALT_RECOVERY,
+                                    Coverage.Event.APPENDS_DEFERRED,
                                     Invariant.MAJORITY_SERVES,
                                     Coverage.Event.SETS_MOVED_BACK,
                                     Coverage.Event.MOVES_CANCELLED,

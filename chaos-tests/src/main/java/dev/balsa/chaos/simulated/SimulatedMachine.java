@@ -596,7 +596,7 @@ final class SimulatedMachine {
     private void drainEventLoop(SimulatedProcess self) {
         SimulatedPlatform runsOn = platform;
         MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
-        if (loops == null) {
+        if (runsOn == null || loops == null) {
             return;
         }
         disruptions += halts.strike(loops) ? 1 : 0;
@@ -612,6 +612,7 @@ final class SimulatedMachine {
         }
         hasIterated = false;
         halts.watch(loops);
+        runsOn.deferrals().afterIteration(loops);
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
             scheduleJournalWrite();

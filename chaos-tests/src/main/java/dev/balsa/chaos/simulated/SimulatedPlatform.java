@@ -57,6 +57,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
     private final SimulatedProcess process;
+    private final DeferralTimer deferrals;
     private final SimulatedThreads threads;
     private final StateStores state;
     private final Randomness random;
@@ -86,6 +87,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         this.world = world;
         this.network = network;
         this.process = process;
+        this.deferrals = new DeferralTimer(process, world.coverage());
         this.threads = threads;
         this.state = state;
         this.random = random;
@@ -99,6 +101,10 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Nullable
     MultiRaftHost loops() {
         return loops;
+    }
+
+    DeferralTimer deferrals() {
+        return deferrals;
     }
 
     /** Returns the log stores; empty until they are opened. */

@@ -286,10 +286,15 @@ final class FollowerRole implements RoleState {
     }
 
     /** Acts on the pre-vote of another replica, which this one has rejected. */
-    void onPreVoteRejected(ReplicaId candidate, Effects out) {
+    RoleState onPreVoteRejected(ReplicaId candidate, RaftMessage.PreVoteRequest request, Effects out) {
         ReplicaId leader = state.leader();
+        if (leader != null && takesOver(leader, candidate, request) && Campaign.mayLead(state, out)) {
+            // The candidate's permit paces this campaign too.
+            out.mark("campaign-taken-over");
+            return Campaign.beginIfAllowed(state, out);
+        }
         if (leader == null || !state.liveness.isInSession()) {
-            return;
+            return this;
         }
         if (state.isStickyAgainst(candidate)) {
             // One of the two has missed something. A replica that no longer leads responds with Wake.
@@ -298,6 +303,26 @@ final class FollowerRole implements RoleState {
             // This replica has the longer log, so it takes over the candidate's turn.
             state.liveness.requestImmediatePermit();
         }
+        return this;
+    }
+
+    /**
+     * Whether this replica campaigns at once in place of a voter that it has rejected only for its shorter log. A
+     * follower whose appends were deferred often has one. Of more than three voters, several may reject it and would
+     * split the vote, so only the one that the leader sends its entries to first takes over.
+     */
+    private boolean takesOver(ReplicaId leader, ReplicaId candidate, RaftMessage.PreVoteRequest request) {
+        List<ReplicaId> voters = state.configuration().voters();
+        if (request.proposedTerm() != state.term() + 1
+                || candidate.equals(leader)
+                || state.isStickyAgainst(candidate)
+                || !voters.contains(candidate)) {
+            return false;
+        }
+        long ownDistance = leader.ringDistanceTo(state.self);
+        return voters.size() <= 3
+                || voters.stream()
+                        .noneMatch(voter -> !voter.equals(leader) && leader.ringDistanceTo(voter) < ownDistance);
     }
 
     /** Asks for the commit of the entries that were acknowledged before the first reader came. */

@@ -534,6 +534,39 @@ final class LeaderRole implements RoleState {
         return statuses;
     }
 
+    List<FollowerState> followers() {
+        if (transfer.isInProgress()
+                || !reads.isEmpty()
+                || !state.isVoter()
+                || state.configurations.currentIndex() > state.commitIndex()
+                || !hasCommittedInTerm()) {
+            return List.of();
+        }
+        List<PeerProgress> members = peers.members();
+        List<FollowerState> followers = new ArrayList<>(members.size());
+        for (int i = 0; i < members.size(); i++) {
+            PeerProgress peer = members.get(i);
+            followers.add(new FollowerState(
+                    peer.id,
+                    state.configuration().isVoter(peer.id),
+                    peer.isUpToDate(state.commitIndex(), state.log.lastIndex()),
+                    peer.mayWait()));
+        }
+        return followers;
+    }
+
+    long matchIndex(ReplicaId replica) {
+        PeerProgress peer = peers.find(replica);
+        if (peer == null) {
+            return replica.equals(state.self) ? state.durability.durableIndex() : -1;
+        }
+        return peer.matchIndex();
+    }
+
+    boolean isTransferring() {
+        return transfer.isInProgress();
+    }
+
     int inSyncVoters(long index) {
         Configuration voters = state.configuration();
         int count = voters.isVoter(state.self) ? 1 : 0;

@@ -13,6 +13,8 @@ final class MembershipRules {
     private final GroupState state;
     private final PeerSet peers;
     private long committedAtRound;
+    private long committedAtPreviousRound;
+    private long roundTick;
 
     /** The commit index at the start of the current catch-up round, which lasts an election timeout. */
     private long catchUpIndex;
@@ -26,7 +28,9 @@ final class MembershipRules {
 
     /** Records the commit index that a peer must reach to count as caught up until the next periodic round. */
     void onRoundStart() {
+        committedAtPreviousRound = committedAtRound;
         committedAtRound = state.commitIndex();
+        roundTick = state.tick();
         if (state.tick() >= catchUpEndTick) {
             for (PeerProgress peer : peers.members()) {
                 peer.setCompletedCatchUpIndex(hasReached(peer, catchUpIndex) ? catchUpIndex : 0);
@@ -38,10 +42,17 @@ final class MembershipRules {
 
     /**
      * Whether the peer has the entries committed at the last heartbeat. Under load it always lags the end of the log
-     * slightly.
+     * slightly. A voter whose appends are deferred always lacks the latest commits of a busy group, so during the tick
+     * of a heartbeat the previous one counts too.
      */
     boolean isCaughtUp(PeerProgress peer) {
-        return hasReached(peer, committedAtRound);
+        return hasReached(peer, committedAtRound)
+                || (state.tick() == roundTick
+                        && peer.mayWait()
+                        && state.configuration().isVoter(peer.id)
+                        && peer.nextIndex() > state.log.lastIndex()
+                        && state.tick() - peer.replicationTick() <= 1
+                        && hasReached(peer, committedAtPreviousRound));
     }
 
     /**

@@ -410,6 +410,20 @@ final class PeerProgress {
         return hasReaders && state == State.REPLICATE && sentCommitIndex < Math.min(commitIndex, matchIndex);
     }
 
+    /** See {@link FollowerState#isUpToDate}. */
+    boolean isUpToDate(long commitIndex, long lastIndex) {
+        return state == State.REPLICATE
+                && matchIndex >= commitIndex
+                && nextIndex > lastIndex
+                && !isAbsent()
+                && !hasLostLog;
+    }
+
+    /** See {@link FollowerState#mayWait}. */
+    boolean mayWait() {
+        return state == State.REPLICATE && !hasReaders && !isRecovering;
+    }
+
     boolean hasPipelinedAppends() {
         return state == State.REPLICATE && !window.isEmpty();
     }

@@ -311,7 +311,7 @@ public final class RaftCore {
                 } else if (role instanceof LeaderRole leaderRole) {
                     leaderRole.onLeaderUnknownTo(from, out);
                 } else if (!granted && role instanceof FollowerRole followerRole) {
-                    followerRole.onPreVoteRejected(from, out);
+                    yield followerRole.onPreVoteRejected(from, request, out);
                 }
                 yield role;
             }
@@ -512,6 +512,25 @@ public final class RaftCore {
     /** The replication status of each peer. Empty unless this replica is the leader. */
     public List<PeerStatus> peers() {
         return role instanceof LeaderRole leaderRole ? leaderRole.peers() : List.of();
+    }
+
+    public ReplicaId self() {
+        return state.self;
+    }
+
+    /** The other members. Empty unless this replica is a leader whose new entries need only reach a majority soon. */
+    public List<FollowerState> followers() {
+        return role instanceof LeaderRole leaderRole ? leaderRole.followers() : List.of();
+    }
+
+    /** The last index that this leader knows to be durable on itself or on a peer. -1 if it is neither, or no leader. */
+    public long matchIndex(ReplicaId replica) {
+        return role instanceof LeaderRole leaderRole ? leaderRole.matchIndex(replica) : -1;
+    }
+
+    /** Whether this replica leads and is handing over to another one. */
+    public boolean isTransferring() {
+        return role instanceof LeaderRole leaderRole && leaderRole.isTransferring();
     }
 
     public int voterCount() {

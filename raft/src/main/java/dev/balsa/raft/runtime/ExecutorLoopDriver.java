@@ -108,7 +108,7 @@ final class ExecutorLoopDriver implements LoopDriver {
     }
 
     private void becomeIdle(GroupLoop groupLoop) {
-        long dueNanos = groupLoop.nextTickNanos();
+        long dueNanos = groupLoop.wakeUpNanos();
         if (tickTimer == null || dueNanos != tickTimerNanos) {
             cancelTickTimer();
             tickTimerNanos = dueNanos;

@@ -2,8 +2,12 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
+import dev.balsa.raft.core.RaftCore;
+import dev.balsa.raft.deferral.DeferralLimits;
+import dev.balsa.raft.deferral.DeferredAppends;
 import dev.balsa.raft.liveness.PeerLiveness;
 import dev.balsa.raft.liveness.Route;
 import dev.balsa.raft.log.Entry;
@@ -85,10 +89,15 @@ final class GroupLoop {
     private final Map<RaftGroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox;
+    private final DeferralCounts deferralCounts = new DeferralCounts();
+    private final DeferredAppends<GroupMessage> deferred;
     private final Queue<GroupScan> scans = new ArrayDeque<>();
     private List<HostedGroup> dirty = new ArrayList<>();
     private List<HostedGroup> flushing = new ArrayList<>();
     private boolean isStoreFailed;
+
+    /** The last reading of the clock in this iteration. */
+    private long iterationNanos;
 
     /** Counts events and the messages and entries in them, since one frame can hold thousands. */
     private int workSinceClockCheck;
@@ -102,6 +111,7 @@ final class GroupLoop {
         this.settings = settings;
         this.dependencies = dependencies;
         this.outbox = new Outbox(dependencies.clock());
+        this.deferred = new DeferredAppends<>(DeferralLimits.DEFAULT, outbox::add, deferralCounts);
         this.wakeUp = wakeUp;
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
@@ -236,6 +246,10 @@ final class GroupLoop {
         return quiescentReplicas.get();
     }
 
+    DeferralCounts deferralCounts() {
+        return deferralCounts;
+    }
+
     long droppedMessages() {
         return droppedMessages.get();
     }
@@ -248,6 +262,7 @@ final class GroupLoop {
      * @return whether more work is ready
      */
     boolean iterate(long nowNanos) {
+        iterationNanos = nowNanos;
         outbox.onIteration();
         // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
         // read lease relies on that timeout counting from receipt.
@@ -259,7 +274,9 @@ final class GroupLoop {
         if (!isSending) {
             drainMailbox();
         }
-        ticks.onEventsProcessed(dependencies.clock().nanos(), hasEvents());
+        iterationNanos = dependencies.clock().nanos();
+        ticks.onEventsProcessed(iterationNanos, hasEvents());
+        deferred.poll(iterationNanos);
         flush();
         advanceScan();
         return hasWork();
@@ -270,6 +287,8 @@ final class GroupLoop {
         for (int i = 0; i < SHUTDOWN_ITERATIONS && iterate(dependencies.clock().nanos()); i++) {
             Thread.onSpinWait();
         }
+        deferred.sendAll(iterationNanos);
+        outbox.send(dependencies.transport());
     }
 
     /** Whether any work other than ticks is pending. */
@@ -287,7 +306,16 @@ final class GroupLoop {
     }
 
     /** The time until which the thread may sleep. The next iteration first runs the empty ticks that it has missed. */
-    long nextTickNanos() {
+    long wakeUpNanos() {
+        return deferred.dueNanos(nextTickNanos());
+    }
+
+    /** As {@link DeferredAppends#dueNanos}. */
+    long deferralDueNanos(long latestNanos) {
+        return deferred.dueNanos(latestNanos);
+    }
+
+    private long nextTickNanos() {
         long dueTick = deadlines.earliestTick();
         return dueTick > ticks.tick() + 1 && sleepers.isIdle()
                 ? ticks.deferUntil(Math.min(dueTick, liveness.dueTick()))
@@ -341,7 +369,12 @@ final class GroupLoop {
     }
 
     void post(GroupMessage message) {
-        outbox.add(message);
+        deferred.send(message.to(), message.message(), message, iterationNanos);
+    }
+
+    /** Posts the messages of one iteration of a core, except for the appends that can wait. */
+    void post(RaftCore core, Effects effects, Function<Effects.Send, GroupMessage> envelope) {
+        deferred.submit(core, effects, envelope, iterationNanos);
     }
 
     private void post(Route route, RaftMessage message) {

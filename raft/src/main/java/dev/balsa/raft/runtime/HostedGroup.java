@@ -512,7 +512,9 @@ final class HostedGroup implements RaftGroup {
             writes.submit(persist);
             peerReads.onAppended(persist.entries());
         }
-        effects.sends().forEach(this::post);
+        if (standing.get() != Standing.RETIRED) {
+            loop.post(core, effects, this::envelope);
+        }
         effects.reads().forEach(peerReads::submit);
         effects.snapshotReads().forEach(snapshotReads::submit);
         effects.snapshotWrites().forEach(installer::stage);
@@ -663,8 +665,12 @@ final class HostedGroup implements RaftGroup {
 
     private void post(Effects.Send send) {
         if (standing.get() != Standing.RETIRED) {
-            loop.post(new GroupMessage(id, self, log.descriptor().logId(), send.to(), send.message()));
+            loop.post(envelope(send));
         }
+    }
+
+    private GroupMessage envelope(Effects.Send send) {
+        return new GroupMessage(id, self, log.descriptor().logId(), send.to(), send.message());
     }
 
     private void run(Runnable task) {

@@ -6,6 +6,7 @@ import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.deferral.BatchTrigger;
 import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.membership.Configuration;
@@ -87,7 +88,7 @@ public final class MultiRaftHost implements RaftHost {
         boolean hasMoreWork = false;
         for (GroupLoop loop : loops) {
             // As with a thread, so that simulations cover the ticks that an idle loop defers.
-            if (!isStopped && (nowNanos - loop.nextTickNanos() >= 0 || loop.hasWork())) {
+            if (!isStopped && (nowNanos - loop.wakeUpNanos() >= 0 || loop.hasWork())) {
                 hasMoreWork |= loop.iterate(nowNanos);
             }
         }
@@ -237,6 +238,30 @@ public final class MultiRaftHost implements RaftHost {
     /** Thread-safe; does not involve the event loops. */
     public ElectionCounts elections() {
         return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
+    }
+
+    /** The appends that were deferred and then sent since startup. Thread-safe. */
+    public long deferredAppends() {
+        return loops.stream().mapToLong(loop -> loop.deferralCounts().appends()).sum();
+    }
+
+    /** The batches of {@link #deferredAppends} that were sent for this reason. Thread-safe. */
+    public long deferredBatches(BatchTrigger trigger) {
+        return loops.stream()
+                .mapToLong(loop -> loop.deferralCounts().batches(trigger))
+                .sum();
+    }
+
+    /**
+     * Returns when a {@link #stepped} host needs {@link #iterate} for its deferred appends, or {@code latestNanos} if
+     * that is earlier.
+     */
+    public long deferralDueNanos(long latestNanos) {
+        long dueNanos = latestNanos;
+        for (GroupLoop loop : loops) {
+            dueNanos = loop.deferralDueNanos(dueNanos);
+        }
+        return dueNanos;
     }
 
     /** Reports every later halt, on the replica's event loop. The listener must not block or throw. Thread-safe. */

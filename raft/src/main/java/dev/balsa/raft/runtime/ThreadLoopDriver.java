@@ -67,7 +67,7 @@ final class ThreadLoopDriver implements LoopDriver {
         isParked = true;
         // Recheck after setting the flag: work enqueued before that did not trigger a wake-up.
         if (!groupLoop.hasWork() && !isStopping) {
-            long waitNanos = groupLoop.nextTickNanos() - clock.nanos();
+            long waitNanos = groupLoop.wakeUpNanos() - clock.nanos();
             if (waitNanos > 0) {
                 LockSupport.parkNanos(this, waitNanos);
             }

@@ -101,6 +101,37 @@ class MembershipRulesTest {
     }
 
     @Test
+    void voterWhoseAppendsMayBeDeferredHasATickToReachTheCommit() {
+        PeerProgress voter = Objects.requireNonNull(peers.find(Replicas.replica(2)));
+        voter.becomeReplicate();
+        voter.advanceMatch(2);
+        state.advance(5);
+        state.advanceCommit(3, out);
+        rules.onRoundStart();
+        state.advanceCommit(4, out);
+        rules.onRoundStart();
+        voter.recordReplication(state.tick() - 1);
+        assertFalse(rules.isCaughtUp(voter), "it lacks the commit of the previous round");
+        voter.advanceMatch(3);
+        assertTrue(rules.isCaughtUp(voter));
+
+        voter.setHasReaders(true);
+        assertFalse(rules.isCaughtUp(voter), "its appends are not deferred");
+        voter.setHasReaders(false);
+        voter.recordReplication(state.tick() - 2);
+        assertFalse(rules.isCaughtUp(voter), "it has stopped acknowledging");
+        voter.recordReplication(state.tick());
+        state.advance(1);
+        assertFalse(rules.isCaughtUp(voter), "no append is deferred for a whole tick");
+
+        state.append(new Entry(5, 2, EntryKind.CONFIGURATION, MEMBERS.encode(), MEMBERS), out);
+        voter.advanceMatch(4);
+        state.advanceCommit(5, out);
+        rules.onRoundStart();
+        assertFalse(rules.isCaughtUp(voter), "it was not sent the last entry");
+    }
+
+    @Test
     void rejectsInvalidChanges() {
         state.advanceCommit(4, out);
         assertEquals(ChangeRejectReason.NOT_ONE_REPLICA, rules.validate(MEMBERS));

@@ -51,7 +51,7 @@ class GroupLoopTest {
 
     @Test
     void idleLoopDefersItsTicks() {
-        assertEquals(5 * TICK, loop.nextTickNanos());
+        assertEquals(5 * TICK, loop.wakeUpNanos());
     }
 
     @Test

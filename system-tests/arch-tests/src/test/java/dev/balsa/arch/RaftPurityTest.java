@@ -70,6 +70,7 @@ class RaftPurityTest {
                 .that()
                 .resideInAnyPackage(
                         "dev.balsa.raft.core..",
+                        "dev.balsa.raft.deferral..",
                         "dev.balsa.raft.log..",
                         "dev.balsa.raft.quorum..",
                         "dev.balsa.raft.membership..",

@@ -8,8 +8,10 @@ import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.TransportCounters;
+import dev.balsa.raft.deferral.BatchTrigger;
 import dev.balsa.raft.runtime.ElectionCounts;
 import dev.balsa.raft.runtime.MultiRaftHost;
+import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
@@ -48,6 +50,11 @@ public record ClusterMetrics(
         ElectionCounts elections = host.elections();
         samples.add(Metric.RAFT_ELECTIONS, (double) elections.won(), "won");
         samples.add(Metric.RAFT_ELECTIONS, (double) elections.lost(), "lost");
+        samples.add(Metric.RAFT_DEFERRED_APPENDS, (double) host.deferredAppends());
+        for (BatchTrigger trigger : BatchTrigger.values()) {
+            String reason = trigger.name().toLowerCase(Locale.ROOT);
+            samples.add(Metric.RAFT_DEFERRED_BATCHES, (double) host.deferredBatches(trigger), reason);
+        }
         TransportCounters.Snapshot peers = transport.counters().snapshot();
         samples.add(Metric.PEER_CONNECTIONS_LOST, (double) peers.connectionsLost());
         samples.add(Metric.PEER_MESSAGES_DROPPED, (double) peers.droppedNotConnected(), "not_connected");

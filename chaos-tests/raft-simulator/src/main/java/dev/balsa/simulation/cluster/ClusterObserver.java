@@ -32,6 +32,15 @@ public interface ClusterObserver {
 
     default void onIteration(Iteration iteration) {}
 
+    /** A paused process runs again. */
+    default void onResumed(SimNode node) {}
+
+    /** The node is about to send or defer the messages of its core's iteration. */
+    default void onSubmit(SimNode node, List<Effects.Send> sends) {}
+
+    /** The node has sent or deferred the messages of its core's iteration. */
+    default void onSubmitted(SimNode node, List<Effects.Send> sends) {}
+
     /** The node is sending a message. */
     default void onSend(SimNode node, Effects.Send send) {}
 

@@ -1,5 +1,6 @@
 package dev.balsa.simulation.cluster;
 
+import dev.balsa.raft.deferral.DeferralLimits;
 import dev.balsa.simulation.engine.Counters;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.Randomness;
@@ -34,6 +35,11 @@ public record SimContext(
     /** Whether the clients pause for most of the fault phase. */
     public boolean hasIdlePeriods() {
         return seed % 3 == 0;
+    }
+
+    /** In half of the seeds a whole tick, so that appends are also deferred on the slower networks and disks. */
+    public DeferralLimits deferralLimits() {
+        return seed % 2 == 0 ? DeferralLimits.DEFAULT : new DeferralLimits(Environment.TICK_US * 1_000);
     }
 
     public void reached(RareState state) {

@@ -65,6 +65,7 @@ public final class SimNode implements SimDisk.Owner {
 
     private @Nullable SimNetwork network;
     private @Nullable RaftCore core;
+    private @Nullable SimOutbox outbox;
     private @Nullable PeerLiveness liveness;
     private @Nullable RaftStatus status;
     private State state = State.DOWN;
@@ -139,6 +140,11 @@ public final class SimNode implements SimDisk.Owner {
         return isUp() && core != null && core.isQuiescent();
     }
 
+    /** As {@link RaftCore#matchIndex}. */
+    public long matchIndex(ReplicaId replica) {
+        return core == null ? -1 : core.matchIndex(replica);
+    }
+
     public SimDisk disk() {
         return disk;
     }
@@ -172,6 +178,7 @@ public final class SimNode implements SimDisk.Owner {
         } else if (disk.storedIndex() > 0) {
             context.reached(RareState.RESTART_WITH_SEGMENTS);
         }
+        outbox = new SimOutbox(context, this, this::transmit);
         core = newCore();
         status = core.status();
         context.trace().record(number, "start", process, status);
@@ -262,6 +269,8 @@ public final class SimNode implements SimDisk.Owner {
     public void resume() {
         state = State.RUNNING;
         context.trace().record(number, "resume", 0, "");
+        context.observers().forEach(observer -> observer.onResumed(this));
+        Objects.requireNonNull(outbox).poll();
         for (int i = Math.min(missedTicks, random.between(0, MAX_TICKS_AFTER_PAUSE)); i > 0; i--) {
             offer(new Input.Tick());
         }
@@ -458,7 +467,7 @@ public final class SimNode implements SimDisk.Owner {
         for (ClusterObserver observer : context.observers()) {
             observer.onIteration(iteration);
         }
-        effects.sends().forEach(this::send);
+        Objects.requireNonNull(outbox).submit(Objects.requireNonNull(core), effects);
         effects.reads().forEach(storage::read);
         effects.snapshotReads().forEach(storage::readSnapshot);
         effects.snapshotWrites().forEach(storage::stage);
@@ -504,6 +513,10 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void send(Effects.Send send) {
+        Objects.requireNonNull(outbox).send(send);
+    }
+
+    private void transmit(Effects.Send send) {
         for (ClusterObserver observer : context.observers()) {
             observer.onSend(this, send);
         }

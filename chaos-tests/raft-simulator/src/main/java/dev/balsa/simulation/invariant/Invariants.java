@@ -35,6 +35,7 @@ public final class Invariants {
                 new LogStart(cluster.context(), committed),
                 new ConfigurationChanges(committed),
                 new IndexOrder(),
-                new LeaseRenewal(cluster.context()));
+                new LeaseRenewal(cluster.context()),
+                new DeferralBounds(cluster.context()));
     }
 }

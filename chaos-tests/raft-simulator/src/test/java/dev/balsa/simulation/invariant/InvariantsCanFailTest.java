@@ -68,6 +68,28 @@ class InvariantsCanFailTest {
     }
 
     @Test
+    void i18DeferredAppendIsOvertakenLateOrNeeded() {
+        Entry last = leader.log().get(leader.log().lastIndex());
+        var append = new RaftMessage.AppendEntries(last.term(), 1, last.index() - 1, last.term(), 0, List.of(last));
+        List<Effects.Send> toIsolated = List.of(new Effects.Send(isolated.id(), append));
+        List<Effects.Send> toFollower = List.of(new Effects.Send(follower.id(), append));
+        DeferralBounds checker = new DeferralBounds(context);
+        checker.onSubmit(leader, toIsolated);
+        checker.onSubmitted(leader, toIsolated);
+
+        Effects.Send later = new Effects.Send(isolated.id(), new RaftMessage.Heartbeat(last.term(), 1, 0));
+        checker.onSubmit(leader, List.of(later));
+        assertThrows(InvariantViolation.class, () -> checker.onSend(leader, later));
+
+        context.queue().runUntil(6_100_000);
+        assertThrows(InvariantViolation.class, () -> checker.onSend(leader, toIsolated.getFirst()));
+
+        DeferralBounds other = new DeferralBounds(context);
+        other.onSubmit(leader, toFollower);
+        assertThrows(InvariantViolation.class, () -> other.onSubmitted(leader, toFollower));
+    }
+
+    @Test
     void i1TwoLeadersInOneTerm() {
         ElectionSafety checker = new ElectionSafety();
         checker.onIteration(iteration(leader, leading(leader, 7), null));
@@ -306,7 +328,7 @@ class InvariantsCanFailTest {
                 .filter(Invariant.class::isInstance)
                 .map(checker -> checker.getClass().getSimpleName())
                 .toList();
-        assertEquals(15, wired.size(), wired::toString);
+        assertEquals(16, wired.size(), wired::toString);
         assertTrue(wired.contains("LogMatching") && wired.contains("DenseOffsets"), wired::toString);
     }
 
