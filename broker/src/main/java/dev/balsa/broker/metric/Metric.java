@@ -60,6 +60,7 @@ public enum Metric {
     REPLICA_HALTS(Type.COUNTER, "Halts of replicas on this node, including those from which they have recovered."),
     REPLICA_REBUILDS(Type.COUNTER, "Halted or lost replicas that this broker has begun to rebuild from their peers."),
     RAFT_ELECTIONS(Type.COUNTER, "Elections that replicas on this node won or lost as candidates.", "result"),
+    RAFT_MAINTENANCE_RUNS(Type.COUNTER, "Runs of a replica's periodic work, such as timeouts and retention."),
     RAFT_DEFERRED_APPENDS(Type.COUNTER, "Small appends that leaders sent to a follower later than to a majority."),
     RAFT_DEFERRED_BATCHES(
             Type.COUNTER, "Batches of deferred appends, sent because of time, size, late_commit or urgent.", "reason"),

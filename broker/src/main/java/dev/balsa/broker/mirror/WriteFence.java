@@ -118,4 +118,9 @@ final class WriteFence implements ReplicaComponent {
     public NextTick tick(long nowNanos) {
         return NextTick.NEVER;
     }
+
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        return Long.MAX_VALUE;
+    }
 }

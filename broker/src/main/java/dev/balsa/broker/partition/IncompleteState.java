@@ -87,4 +87,9 @@ final class IncompleteState implements ReplicaComponent {
     public NextTick tick(long nowNanos) {
         return NextTick.NEVER;
     }
+
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        return Long.MAX_VALUE;
+    }
 }

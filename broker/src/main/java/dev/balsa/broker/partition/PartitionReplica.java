@@ -218,6 +218,11 @@ public final class PartitionReplica implements TransactionParticipant {
         return saver.isSaving();
     }
 
+    /** Whether the state has changes that no save has taken yet. Event loop only. */
+    public boolean hasUnsavedState() {
+        return saver.hasUnsavedChanges();
+    }
+
     PartitionStateSaver producerState() {
         return saver;
     }
@@ -265,7 +270,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** Appends a batch and responds once it reaches the requested acks level. */
     public void produce(ProduceWrite write) {
-        if (!group.offer(write.batch().queuedBytes(), () -> produces.submit(write))) {
+        if (!group.offerWrite(write.batch().queuedBytes(), () -> produces.submit(write))) {
             // Fail in order: an earlier queued write with the resume flag would otherwise clear this failure.
             reject(
                     write.pipeline(),
@@ -634,7 +639,7 @@ public final class PartitionReplica implements TransactionParticipant {
             produces.afterCommit();
             reads.afterCommit(recordBytes);
             if (!leadership.isHalted()) {
-                saver.onApplied(settings);
+                saver.onApplied(dependencies.clock().nanos(), settings);
             }
         }
 
@@ -700,8 +705,21 @@ public final class PartitionReplica implements TransactionParticipant {
             // No event announces the end of every gap at the start of the log, such as the arrival of a compacted
             // prefix.
             long pollNanos = yieldsLeadership ? PartitionSettings.SETTLE_NANOS : Long.MAX_VALUE;
-            return componentsTick.and(
-                    new NextTick(Math.min(readNanos, pollNanos), reads.isIdle(), saver.hasUnsavedChanges()));
+            long delayNanos = Math.min(Math.min(readNanos, pollNanos), saver.nanosToSave(nowNanos, settings));
+            return componentsTick.and(new NextTick(delayNanos, reads.isIdle(), /* isPolled= */ false));
+        }
+
+        @Override
+        public long nanosToTickAfterWrite(long nowNanos) {
+            // Waiting writes can time out, and a follower that falls behind sends its waiting readers away.
+            if (!produces.isIdle() || (!leadership.isLeader() && !reads.isIdle())) {
+                return 0;
+            }
+            long nanos = saver.nanosToSave(nowNanos, settings);
+            for (int i = 0; i < components.size(); i++) {
+                nanos = Math.min(nanos, components.get(i).nanosToTickAfterWrite(nowNanos));
+            }
+            return nanos;
         }
 
         @Override

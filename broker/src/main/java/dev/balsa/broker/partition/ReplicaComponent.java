@@ -55,6 +55,15 @@ public interface ReplicaComponent extends WriteCheck {
      */
     NextTick tick(long nowNanos);
 
+    /**
+     * Tells when the records since the last {@link #tick} make another one due, as described for {@link
+     * dev.balsa.raft.runtime.GroupListener#nanosToTickAfterWrite}. Override it, or every write causes a tick of all
+     * components.
+     */
+    default long nanosToTickAfterWrite(long nowNanos) {
+        return 0;
+    }
+
     @Override
     default @Nullable CompletableFuture<Failure> checkWrite(CheckedBatch batch) {
         return null;

@@ -77,6 +77,12 @@ final class ReplicaHousekeeping implements ReplicaComponent {
         compaction.update();
     }
 
+    /** Records change nothing for a reassignment, and segments become obsolete only through control entries. */
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        return retention.nanosToCheck(nowNanos);
+    }
+
     @Override
     public NextTick tick(long nowNanos) {
         reassignment.tick(nowNanos);

@@ -224,6 +224,13 @@ public final class ReplicaTiering implements ReplicaComponent, RemoteRecords {
         return new NextTick(sleepNanos, /* isIdle= */ true, /* isPolled= */ false);
     }
 
+    /** Any write may close a segment, or take the local ones over their size limit. */
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        TieringLeader leading = leader;
+        return leading != null && leading.isTiered() ? nextPollNanos - nowNanos : Long.MAX_VALUE;
+    }
+
     @Override
     public boolean yieldsLeadership() {
         return isLost;

@@ -50,6 +50,7 @@ final class TieringLeader {
     private volatile Progress progress = Progress.NONE;
     private boolean isClosed;
     private boolean isBusy;
+    private boolean isTiered = true;
     private long sleepNanos = Long.MAX_VALUE;
 
     /** Appends the entry of a completed step. */
@@ -89,6 +90,11 @@ final class TieringLeader {
         return isBusy ? Long.MAX_VALUE : sleepNanos;
     }
 
+    /** False if the last {@link #advance} found that the partition neither uploads nor has remote segments. */
+    boolean isTiered() {
+        return isTiered;
+    }
+
     /** As {@link RemoteListing#uploadFloor}. */
     long uploadFloor() {
         return isBusy || completed != null || !replica.control().isIdle() ? uploadId : ++uploadId;
@@ -125,8 +131,10 @@ final class TieringLeader {
                 || (policy.tiering().mode() != TieringPolicy.Mode.UPLOAD
                         && section.remote().isEmpty())) {
             progress = Progress.NONE;
+            isTiered = false;
             return null;
         }
+        isTiered = true;
         // A segment closes only when the next entry is stored, which no event announces.
         boolean isStoring = replica.log().storedIndex() < replica.state().appliedIndex();
         ClusterTime time = replica.broker().retention().clock().now();

@@ -363,6 +363,11 @@ final class SimulatedMachine {
         return host == null ? 0 : host.awakeReplicas();
     }
 
+    long listenerTicks() {
+        MultiRaftHost host = platform == null ? null : platform.loops();
+        return host == null ? 0 : host.listenerTicks();
+    }
+
     int quiescentReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
         return host == null ? 0 : host.quiescentReplicas();

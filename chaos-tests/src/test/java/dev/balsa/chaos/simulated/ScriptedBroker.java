@@ -100,6 +100,11 @@ public final class ScriptedBroker {
         return machine.awakeReplicas();
     }
 
+    /** Returns how often the running broker has ticked the listeners of its replicas. */
+    public long listenerTicks() {
+        return machine.listenerTicks();
+    }
+
     /** Returns the number of corrupt ranges that the running broker has repaired. */
     public long repairedRanges() {
         return Objects.requireNonNull(node().broker()).disk().stats().repairedRanges();

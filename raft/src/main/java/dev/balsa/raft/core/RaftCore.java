@@ -92,6 +92,10 @@ public final class RaftCore {
         if (role.role() != roleBefore || state.term() != termBefore || !Objects.equals(state.leader(), leaderBefore)) {
             out.roleChanged();
         }
+        if (input instanceof Input.Stored && role.equals(before)) {
+            // The eviction of entries changes no timer.
+            return;
+        }
         if (input instanceof Input.Tick && state.tick() < dueTick) {
             return;
         }
@@ -523,7 +527,7 @@ public final class RaftCore {
         return role instanceof LeaderRole leaderRole ? leaderRole.followers() : List.of();
     }
 
-    /** The last index that this leader knows to be durable on itself or on a peer. -1 if it is neither, or no leader. */
+    /** The last index known to be durable on this leader or its peer. -1 if this is no leader, or that is no peer. */
     public long matchIndex(ReplicaId replica) {
         return role instanceof LeaderRole leaderRole ? leaderRole.matchIndex(replica) : -1;
     }

@@ -163,6 +163,6 @@ final class CommitDelivery {
         }
         appliedSnapshot =
                 new SnapshotMetadata(last.id(), configurationIndex, configuration, entries.snapshotContext(last));
-        group.callListener(listener -> listener.onCommitted(committed));
+        group.deliver(committed);
     }
 }

@@ -23,6 +23,7 @@ final class DiskStateMonitor {
 
     private boolean isTransferring;
     private long nextTransferTick;
+    private long comparedTick = -1;
 
     DiskStateMonitor(HostedGroup group) {
         this.group = group;
@@ -36,6 +37,13 @@ final class DiskStateMonitor {
     /** The owner of the host announces only the start of a disk problem, so the group polls for what follows. */
     boolean isHealthy() {
         return disk.equals(DiskState.HEALTHY);
+    }
+
+    /** Whether the next {@link #poll} would find another state. Looks only once in each tick of the event loop. */
+    boolean hasChanged(long loopTick) {
+        boolean isDue = loopTick != comparedTick;
+        comparedTick = loopTick;
+        return isDue && !group.log().diskState().equals(disk);
     }
 
     /** Call it before a message. All groups share the reserve, so it can run out between two polls. */

@@ -59,6 +59,19 @@ public interface GroupListener {
     }
 
     /**
+     * Returns how soon a sleeping listener needs a tick because of its writes so far: 0 or less for the next tick, or
+     * {@link Long#MAX_VALUE} for none. Any event wakes it, except for the proposal, replication, commit and storage of
+     * data entries and the tasks of {@link RaftGroup#offerWrite}. After those it is asked this instead, so this must
+     * be cheap.
+     *
+     * <p>The result replaces the previous one, but does not postpone the {@link #nextTick}. Count it from a fixed time,
+     * or constant writes would postpone the tick forever.
+     */
+    default long nanosToTickAfterWrite(long nowNanos) {
+        return 0;
+    }
+
+    /**
      * Whether a request is waiting here. Asked after each tick. Unlike {@link RaftGroup#onClientWaiting}, this keeps
      * the group ahead in paced elections however long it sleeps.
      */

@@ -81,6 +81,7 @@ final class GroupLoop {
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
     private final AtomicLong statsChanges = new AtomicLong();
+    private final AtomicLong listenerTicks = new AtomicLong();
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
@@ -246,6 +247,10 @@ final class GroupLoop {
         return quiescentReplicas.get();
     }
 
+    AtomicLong listenerTicks() {
+        return listenerTicks;
+    }
+
     DeferralCounts deferralCounts() {
         return deferralCounts;
     }
@@ -379,6 +384,10 @@ final class GroupLoop {
 
     private void post(Route route, RaftMessage message) {
         post(new GroupMessage(route.group(), route.self(), route.peer(), message));
+    }
+
+    long iterationNanos() {
+        return iterationNanos;
     }
 
     PeerLiveness liveness() {

@@ -32,6 +32,7 @@ final class GroupTicks {
     private long firstTick;
     private long coreDueTick;
     private long maintenanceDueTick;
+    private long writeDueTick = TickDeadlines.NEVER;
     private boolean isSleeping;
 
     GroupTicks(
@@ -64,9 +65,19 @@ final class GroupTicks {
         catchUp(input instanceof Input.Tick ? 1 : 0);
         core.step(input, effects);
         coreDueTick = core.dueTick() == RaftCore.NEVER ? TickDeadlines.NEVER : firstTick + core.dueTick();
-        if (isSleeping && !(input instanceof Input.Tick)) {
-            maintenanceDueTick = 0;
-        }
+        updateDeadline();
+    }
+
+    /** Whether maintenance waits for an event or a deadline, and no event has woken it yet. */
+    boolean isSleeping() {
+        return isSleeping;
+    }
+
+    /** Sets the time after which a sleeping group's writes need maintenance, in place of the previous one. */
+    void setWriteDeadline(long nanos) {
+        // The current tick began earlier, and the deadline should have passed when the maintenance runs.
+        long ticks = Math.ceilDiv(Math.max(0, nanos), schedule.tickNanos());
+        writeDueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks + 1;
         updateDeadline();
     }
 
@@ -88,12 +99,13 @@ final class GroupTicks {
     }
 
     boolean isMaintenanceDue() {
-        return schedule.tick() >= maintenanceDueTick;
+        return schedule.tick() >= Math.min(maintenanceDueTick, writeDueTick);
     }
 
     /** @param isIdle whether maintenance can be deferred if no event occurs */
     void onMaintenanceDone(boolean isIdle) {
         isSleeping = false;
+        writeDueTick = TickDeadlines.NEVER;
         maintenanceDueTick = schedule.tick() + (isIdle ? IDLE_TICKS : 1);
         updateDeadline();
     }
@@ -107,19 +119,21 @@ final class GroupTicks {
     void sleep(long nanos) {
         long ticks = Math.max(1, Math.ceilDiv(nanos, schedule.tickNanos()));
         isSleeping = true;
+        writeDueTick = TickDeadlines.NEVER;
         maintenanceDueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks;
         updateDeadline();
     }
 
     /** Schedules maintenance for the next tick. */
     void wake() {
+        isSleeping = false;
         maintenanceDueTick = 0;
         updateDeadline();
     }
 
     private void updateDeadline() {
         if (slot != null) {
-            deadlines.setDue(slot, Math.min(coreDueTick, maintenanceDueTick));
+            deadlines.setDue(slot, Math.min(coreDueTick, Math.min(maintenanceDueTick, writeDueTick)));
         }
     }
 

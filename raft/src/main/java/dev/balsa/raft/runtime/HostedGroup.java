@@ -65,6 +65,7 @@ final class HostedGroup implements RaftGroup {
     private final ReplicaMonitor monitor;
     private final long appliedAtStart;
     private final GroupListener listener;
+    private final PlainWrites plainWrites = new PlainWrites();
     private final PendingCalls calls = new PendingCalls();
     private final List<Runnable> whenStopped = new ArrayList<>();
 
@@ -140,6 +141,16 @@ final class HostedGroup implements RaftGroup {
         return loop.offer(sizeBytes, () -> run(task));
     }
 
+    @Override
+    public boolean offerWrite(int sizeBytes, Runnable task) {
+        return loop.offer(sizeBytes, () -> runWrite(task));
+    }
+
+    @Override
+    public void executeWrite(Runnable task) {
+        loop.execute(() -> runWrite(task));
+    }
+
     // ---- for the listener ---------------------------------------------------------------------------------------
 
     @Override
@@ -150,7 +161,7 @@ final class HostedGroup implements RaftGroup {
         }
         proposals.forEach(proposal -> diskMonitor.pollIfLarge(proposal.sizeBytes()));
         try {
-            ticks.step(new Input.Propose(token, proposals), effects);
+            stepCore(new Input.Propose(token, proposals));
         } catch (GuardedEntryFactory.EntryCreationException e) {
             // Nothing was appended. Halting would let one bad batch stop each new leader in turn.
             LOG.log(Level.ERROR, () -> id + " failed to create entries for a proposal; rejecting it", e.getCause());
@@ -465,13 +476,20 @@ final class HostedGroup implements RaftGroup {
             return false;
         }
         try {
-            ticks.step(input, effects);
+            stepCore(input);
         } catch (RuntimeException bug) {
             fail("the consensus core failed on " + input.getClass().getSimpleName(), bug);
             return false;
         }
         onStepped();
         return true;
+    }
+
+    private void stepCore(Input input) {
+        ticks.step(input, effects);
+        if (!(input instanceof Input.Tick) && !plainWrites.includes(input) && ticks.isSleeping()) {
+            ticks.wake();
+        }
     }
 
     private void onStepped() {
@@ -515,6 +533,9 @@ final class HostedGroup implements RaftGroup {
         if (standing.get() != Standing.RETIRED) {
             loop.post(core, effects, this::envelope);
         }
+        if (!PlainWrites.includesAllOf(effects)) {
+            ticks.wake();
+        }
         effects.reads().forEach(peerReads::submit);
         effects.snapshotReads().forEach(snapshotReads::submit);
         effects.snapshotWrites().forEach(installer::stage);
@@ -554,6 +575,7 @@ final class HostedGroup implements RaftGroup {
 
     void afterTick(long nowNanos) {
         if (ticks.isMaintenanceDue() && isRunning()) {
+            loop.listenerTicks().incrementAndGet();
             peerReads.tick();
             diskMonitor.poll();
             if (!snapshotReads.isIdle()) {
@@ -587,7 +609,7 @@ final class HostedGroup implements RaftGroup {
             switch (event) {
                 case ListenerEvent.RequestCompleted(Effects.Result result) -> deliverResult(result);
                 case ListenerEvent.Durable(long durableIndex) ->
-                    callListener(application -> application.onDurable(durableIndex));
+                    callForWrite(application -> application.onDurable(durableIndex));
                 case ListenerEvent.CommittedTo(long index) -> delivery.advanceTo(index);
                 case ListenerEvent.RoleChanged(RaftStatus status) -> deliverRoleChange(status);
                 case ListenerEvent.Halted(String reason) -> onHalted(failure == null ? reason : failure);
@@ -601,6 +623,7 @@ final class HostedGroup implements RaftGroup {
             reportedCommitIndex = commitIndex;
             log.onCommitted(commitIndex);
         }
+        reviewSleep();
         maybeFinishStop();
     }
 
@@ -651,10 +674,42 @@ final class HostedGroup implements RaftGroup {
     /** Halts the replica if the listener throws, since its state may no longer match the log. */
     void callListener(Consumer<GroupListener> call) {
         ticks.wake();
+        callForWrite(call);
+    }
+
+    void deliver(List<Entry> committed) {
+        if (!plainWrites.includesCommitOf(committed)) {
+            ticks.wake();
+        }
+        callForWrite(application -> application.onCommitted(committed));
+    }
+
+    /** As {@link #callListener}, but a sleeping listener sleeps on. {@link #reviewSleep} must follow. */
+    private void callForWrite(Consumer<GroupListener> call) {
+        if (!ticks.isSleeping()) {
+            ticks.wake();
+        }
         try {
             call.accept(listener);
         } catch (RuntimeException bug) {
             fail("the state machine failed", bug);
+        }
+    }
+
+    private void runWrite(Runnable task) {
+        callForWrite(ignored -> task.run());
+        reviewSleep();
+    }
+
+    /** Schedules the maintenance that plain writes have made necessary, if nothing else has woken the group. */
+    private void reviewSleep() {
+        if (!ticks.isSleeping() || !isRunning()) {
+            return;
+        }
+        if (!delivery.isIdle() || diskMonitor.hasChanged(loop.ticks().tick())) {
+            ticks.wake();
+        } else {
+            ticks.setWriteDeadline(listener.nanosToTickAfterWrite(loop.iterationNanos()));
         }
     }
 
@@ -702,7 +757,7 @@ final class HostedGroup implements RaftGroup {
     private void deliverResult(Effects.Result result) {
         switch (result) {
             case Effects.Result.Proposed(long token, long firstIndex, int term) ->
-                callListener(application -> application.onProposed(token, firstIndex, term));
+                callForWrite(application -> application.onProposed(token, firstIndex, term));
             case Effects.Result.Rejected(long token, RejectReason reason, @Nullable ReplicaId leader) ->
                 callListener(application -> application.onRejected(token, reason));
             case Effects.Result.ReadReady _,

@@ -240,6 +240,11 @@ public final class MultiRaftHost implements RaftHost {
         return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
     }
 
+    /** The calls of {@link GroupListener#onTick} since startup. Thread-safe. */
+    public long listenerTicks() {
+        return loops.stream().mapToLong(loop -> loop.listenerTicks().get()).sum();
+    }
+
     /** The appends that were deferred and then sent since startup. Thread-safe. */
     public long deferredAppends() {
         return loops.stream().mapToLong(loop -> loop.deferralCounts().appends()).sum();

@@ -15,8 +15,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listener's handle to a hosted group. Event loop only, except for {@link #execute}, {@link #offer}, {@link #id}
- * and {@link #log}.
+ * The listener's handle to a hosted group. Event loop only, except for the methods that queue a task, {@link #id} and
+ * {@link #log}.
  */
 public interface RaftGroup {
     RaftGroupId id();
@@ -36,6 +36,16 @@ public interface RaftGroup {
      * @return false if rejected; the caller should report that the broker is overloaded
      */
     boolean offer(int sizeBytes, Runnable task);
+
+    /** As {@link #offer}, for a task that only proposes entries. See {@link GroupListener#nanosToTickAfterWrite}. */
+    default boolean offerWrite(int sizeBytes, Runnable task) {
+        return offer(sizeBytes, task);
+    }
+
+    /** As {@link #execute}, for a task like those of {@link #offerWrite}. */
+    default void executeWrite(Runnable task) {
+        execute(task);
+    }
 
     /**
      * Appends all of the proposals or none. The listener gets the result later in the same iteration. They are rejected

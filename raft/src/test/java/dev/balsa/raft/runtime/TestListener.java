@@ -32,6 +32,7 @@ final class TestListener implements GroupListener {
     int ticks;
     boolean rejectsSnapshots;
     long sleepNanos = Long.MAX_VALUE;
+    long nanosToTickAfterWrite;
     boolean isIdle;
     boolean isPolled = true;
     boolean hasWaitingClients;
@@ -115,6 +116,11 @@ final class TestListener implements GroupListener {
     @Override
     public NextTick nextTick(long nowNanos) {
         return new NextTick(sleepNanos, isIdle, isPolled);
+    }
+
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        return nanosToTickAfterWrite;
     }
 
     @Override

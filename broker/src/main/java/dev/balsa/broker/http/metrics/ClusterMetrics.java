@@ -50,6 +50,7 @@ public record ClusterMetrics(
         ElectionCounts elections = host.elections();
         samples.add(Metric.RAFT_ELECTIONS, (double) elections.won(), "won");
         samples.add(Metric.RAFT_ELECTIONS, (double) elections.lost(), "lost");
+        samples.add(Metric.RAFT_MAINTENANCE_RUNS, (double) host.listenerTicks());
         samples.add(Metric.RAFT_DEFERRED_APPENDS, (double) host.deferredAppends());
         for (BatchTrigger trigger : BatchTrigger.values()) {
             String reason = trigger.name().toLowerCase(Locale.ROOT);

@@ -299,7 +299,7 @@ public final class ProducePath {
     private void requestFlush() {
         if (!flushRequested && hasWork()) {
             flushRequested = true;
-            group.execute(() -> {
+            group.executeWrite(() -> {
                 flushRequested = false;
                 flush();
             });

@@ -18,6 +18,7 @@ public final class PartitionStateSaver {
     private static final int FEW_ENTRIES = 64;
 
     private static final int MAX_DEFERRED_INTERVALS = 6;
+    private static final int STAGGER_SLOTS = 20;
 
     private final RaftGroupId group;
     private final PartitionState state;
@@ -116,8 +117,9 @@ public final class PartitionStateSaver {
         return replacedIndex;
     }
 
-    public void onApplied(PartitionSettings settings) {
-        appliedNanos = tickNanos;
+    public void onApplied(long nowNanos, PartitionSettings settings) {
+        tickNanos = nowNanos;
+        appliedNanos = nowNanos;
         if (state.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
             save();
         }
@@ -139,9 +141,30 @@ public final class PartitionStateSaver {
         }
     }
 
+    /** The time until {@link #tick} should save the changes so far, or {@link Long#MAX_VALUE}. At least 1. */
+    public long nanosToSave(long nowNanos, PartitionSettings settings) {
+        if (!hasUnsavedChanges()) {
+            return Long.MAX_VALUE;
+        }
+        long intervalNanos = settings.saveEveryNanos();
+        if (!maySave()) {
+            return intervalNanos;
+        }
+        long deferredNanos = state.appliedIndex() - savedIndex < FEW_ENTRIES
+                ? Math.clamp(appliedNanos - savedNanos, 0, (MAX_DEFERRED_INTERVALS - 1) * intervalNanos)
+                : 0;
+        // Partitions that are written together would otherwise all save in one tick.
+        long staggerNanos = intervalNanos / 5 / STAGGER_SLOTS * Math.floorMod(group.value(), STAGGER_SLOTS);
+        return Math.max(1, savedNanos - nowNanos + intervalNanos + deferredNanos + staggerNanos);
+    }
+
+    private boolean maySave() {
+        return !saving && !isInstalling && !producers.rows().hasFailed();
+    }
+
     /** Saves any changes, unless a save is in flight. */
     public void save() {
-        if (saving || isInstalling || producers.rows().hasFailed() || !hasUnsavedChanges()) {
+        if (!maySave() || !hasUnsavedChanges()) {
             return;
         }
         saving = true;

@@ -220,6 +220,12 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
         return new NextTick(sleepNanos, sleepNanos > IDLE_TICK_NANOS, /* isPolled= */ false);
     }
 
+    /** New records may be delivered at once, which starts their locks. */
+    @Override
+    public long nanosToTickAfterWrite(long nowNanos) {
+        return leader == null ? Long.MAX_VALUE : 0;
+    }
+
     @Override
     public boolean hasWaitingClients() {
         return leader != null && leader.isWatched();

@@ -121,6 +121,13 @@ public final class LogRetention {
         return Math.max(POLL_INTERVAL_NANOS, checkedNanos + intervalNanos - nowNanos);
     }
 
+    /** As {@link #sleepNanos}, for a log that has grown. Negative if the check is overdue. */
+    public long nanosToCheck(long nowNanos) {
+        return isLeader && checkedPolicy != null
+                ? Math.max(checkedNanos + checkNanos - nowNanos, lastPollNanos + POLL_INTERVAL_NANOS - nowNanos)
+                : Long.MAX_VALUE;
+    }
+
     /**
      * Sets the segment size of an empty log ahead of the first write. The records that arrive before the first check
      * would otherwise share one segment of the default size, which retention can only delete as a whole.
