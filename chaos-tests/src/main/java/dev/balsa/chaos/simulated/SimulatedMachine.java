@@ -363,6 +363,11 @@ final class SimulatedMachine {
         return host == null ? 0 : host.awakeReplicas();
     }
 
+    long listenerTicks() {
+        MultiRaftHost host = platform == null ? null : platform.loops();
+        return host == null ? 0 : host.listenerTicks();
+    }
+
     int quiescentReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
         return host == null ? 0 : host.quiescentReplicas();
@@ -602,7 +607,7 @@ final class SimulatedMachine {
     private void drainEventLoop(SimulatedProcess self) {
         SimulatedPlatform runsOn = platform;
         MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
-        if (loops == null) {
+        if (runsOn == null || loops == null) {
             return;
         }
         disruptions += halts.strike(loops) ? 1 : 0;
@@ -618,6 +623,7 @@ final class SimulatedMachine {
         }
         hasIterated = false;
         halts.watch(loops);
+        runsOn.deferrals().afterIteration(loops);
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
             scheduleJournalWrite();

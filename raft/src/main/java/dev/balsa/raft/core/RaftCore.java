@@ -92,6 +92,10 @@ public final class RaftCore {
         if (role.role() != roleBefore || state.term() != termBefore || !Objects.equals(state.leader(), leaderBefore)) {
             out.roleChanged();
         }
+        if (input instanceof Input.Stored && role.equals(before)) {
+            // The eviction of entries changes no timer.
+            return;
+        }
         if (input instanceof Input.Tick && state.tick() < dueTick) {
             return;
         }
@@ -311,7 +315,7 @@ public final class RaftCore {
                 } else if (role instanceof LeaderRole leaderRole) {
                     leaderRole.onLeaderUnknownTo(from, out);
                 } else if (!granted && role instanceof FollowerRole followerRole) {
-                    followerRole.onPreVoteRejected(from, out);
+                    yield followerRole.onPreVoteRejected(from, request, out);
                 }
                 yield role;
             }
@@ -512,6 +516,25 @@ public final class RaftCore {
     /** The replication status of each peer. Empty unless this replica is the leader. */
     public List<PeerStatus> peers() {
         return role instanceof LeaderRole leaderRole ? leaderRole.peers() : List.of();
+    }
+
+    public ReplicaId self() {
+        return state.self;
+    }
+
+    /** The other members. Empty unless this replica is a leader whose new entries need only reach a majority soon. */
+    public List<FollowerState> followers() {
+        return role instanceof LeaderRole leaderRole ? leaderRole.followers() : List.of();
+    }
+
+    /** The last index known to be durable on this leader or its peer. -1 if this is no leader, or that is no peer. */
+    public long matchIndex(ReplicaId replica) {
+        return role instanceof LeaderRole leaderRole ? leaderRole.matchIndex(replica) : -1;
+    }
+
+    /** Whether this replica leads and is handing over to another one. */
+    public boolean isTransferring() {
+        return role instanceof LeaderRole leaderRole && leaderRole.isTransferring();
     }
 
     public int voterCount() {
