@@ -111,7 +111,7 @@ public final class ActiveFaults implements AutoCloseable {
     }
 
     /** The listener runs after each fault heals, on the healing thread. */
-    void addHealListener(Runnable listener) {
+    public void addHealListener(Runnable listener) {
         healListeners.add(listener);
     }
 

@@ -15,7 +15,7 @@ import io.grpc.stub.MetadataUtils;
  * Rejects calls from a node that rollback detection has not admitted. A copy of a data directory has the cluster id
  * and the incarnation of its original, and could otherwise register its own address or end transactions.
  *
- * <p>Calls that name no caller pass: Raft streams, probes and recovery verify their peers themselves, and health
+ * <p>Calls that name no caller pass: probes and recovery verify their peers themselves, and health
  * reports change nothing. Thread-safe.
  */
 public final class CallerVerification implements ServerInterceptor {

@@ -61,6 +61,10 @@ public enum Metric {
     REPLICA_REBUILDS(Type.COUNTER, "Halted or lost replicas that this broker has begun to rebuild from their peers."),
     RAFT_ELECTIONS(Type.COUNTER, "Elections that replicas on this node won or lost as candidates.", "result"),
     PEER_CONNECTIONS_LOST(Type.COUNTER, "Raft connections to other nodes that broke."),
+    PEER_SENT_BYTES(Type.COUNTER, "Bytes of Raft messages sent to other nodes."),
+    PEER_SHARED_BYTES(Type.COUNTER, "The sent bytes that needed no copy, since one was made for another follower."),
+    PEER_RELAYED_BYTES(Type.COUNTER, "Bytes of Raft connections passed on for the detours of other nodes."),
+    PEER_HANDOFFS(Type.COUNTER, "Sends on a Raft data connection from another thread, as when `raft.loops` differs."),
     PEER_MESSAGES_DROPPED(Type.COUNTER, "Raft messages that could not be sent. Raft repeats them.", "reason"),
 
     GROUPS(Type.GAUGE, "Consumer groups that this broker coordinates: empty, rebalancing or stable.", "state"),

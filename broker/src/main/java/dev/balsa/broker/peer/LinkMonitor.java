@@ -46,7 +46,7 @@ public final class LinkMonitor implements AutoCloseable {
         /** Returns the other nodes. */
         List<PeerState> states();
 
-        /** Skips the backoff of the connections to a peer, which has a new route. */
+        /** Moves the connections to a peer to its new route, and skips their backoff. */
         void connectNow(int brokerId);
     }
 
@@ -205,7 +205,7 @@ public final class LinkMonitor implements AutoCloseable {
 
     /** Returns the first of the candidates through which the target responds. */
     private CompletableFuture<Optional<Link>> search(Link target, List<Link> candidates) {
-        var detour = new Detour(target.peer.endpoint(), Detour.METHOD.getFullMethodName(), Traffic.RAFT_CONTROL);
+        var detour = new Detour(target.peer.endpoint(), Detour.METHOD.getFullMethodName(), Traffic.PINGS);
         CompletableFuture<Optional<Link>> first = new CompletableFuture<>();
         List<CompletableFuture<Boolean>> attempts = new ArrayList<>();
         for (Link via : candidates) {

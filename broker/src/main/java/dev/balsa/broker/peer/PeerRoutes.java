@@ -34,7 +34,7 @@ public final class PeerRoutes {
     }
 
     /** Returns the endpoint that connections for a target go to, which is its own unless it has a detour. */
-    String nextHop(String endpoint) {
+    public String nextHop(String endpoint) {
         return detours.getOrDefault(endpoint, endpoint);
     }
 
@@ -43,7 +43,7 @@ public final class PeerRoutes {
     }
 
     /** @param oldRouteWorks whether the unary calls in flight may finish; otherwise they fail at once */
-    void set(String endpoint, String nextHop, boolean oldRouteWorks) {
+    public void set(String endpoint, String nextHop, boolean oldRouteWorks) {
         if (nextHop.equals(endpoint)) {
             detours.remove(endpoint);
         } else {
@@ -88,8 +88,7 @@ public final class PeerRoutes {
                 }
                 connection = null;
             }
-            // A Raft stream would never finish.
-            if (oldRouteWorks && traffic != Traffic.RAFT_CONTROL && traffic != Traffic.RAFT_DATA) {
+            if (oldRouteWorks) {
                 old.channel().shutdown();
             } else {
                 old.channel().shutdownNow();

@@ -30,6 +30,9 @@ record Greeting(@Nullable Listener listener, boolean isTls) {
             if (start.equals("PRI ")) {
                 return new Greeting(Listener.GRPC, false);
             }
+            if (bytes.getInt(0) == ListenerTransport.RAFT_PREFACE) {
+                return new Greeting(Listener.PEER, false);
+            }
             if (HTTP_METHODS.contains(start)) {
                 return new Greeting(Listener.HTTP, false);
             }

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies the server settings that differ between plaintext and TLS. */
 public final class ListenerTransport {
+    /** "BLSR", the first bytes of a Raft connection. */
+    public static final int RAFT_PREFACE = 0x424c5352;
+
     private ListenerTransport() {}
 
     /**
@@ -41,15 +44,9 @@ public final class ListenerTransport {
                                 ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));
     }
 
-    /** Serves both TLS and plaintext, whichever a connection starts with. */
-    public static NettyServerBuilder withOptionalTls(
-            InetSocketAddress address,
-            SslContext tls,
-            ChannelFactory<? extends ServerChannel> listeners,
-            int maxFramesPerRead) {
-        return NettyServerBuilder.forAddress(address, InsecureServerCredentials.create())
-                .channelFactory(prepending(() -> new OptionalTls(tls), listeners))
-                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));
+    /** Returns a handler for one plaintext HTTP/2 connection, which tells its calls that the port requires TLS. */
+    public static ChannelHandler plaintextRejection() {
+        return new PlaintextRejection();
     }
 
     /** Puts a handler first in the pipeline of every connection that the listeners accept. */

@@ -87,7 +87,7 @@ public final class WrongPortLog {
         // The HTTP listener speaks HTTP/2 too, and recognizes gRPC by its content type.
         Listener wanted =
                 reached == Listener.HTTP && greeting.listener() == Listener.GRPC ? reached : greeting.listener();
-        if (wanted != null && wanted != spoken) {
+        if (wanted != null && wanted != spoken && wanted != reached) {
             report(wanted, reached, from);
             // A proxy in between may have added the application protocol.
             return !(greeting.isTls() && expectsTls);

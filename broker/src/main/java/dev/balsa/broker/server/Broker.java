@@ -14,7 +14,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.replication.leadership.InSyncAnnouncer;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
@@ -197,7 +197,7 @@ public final class Broker implements AutoCloseable {
         return replication.leaderships;
     }
 
-    GrpcPeerTransport peers() {
+    TcpPeerTransport peers() {
         return replication.transport;
     }
 

@@ -5,6 +5,7 @@ import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
@@ -49,10 +50,9 @@ public interface BrokerPlatform {
     StateStore state(FileIo files, Path directory, HeapBudget heap) throws IOException;
 
     /**
-     * @param settings the platform may override the number of event loops
-     * @param network created by this platform; close it after the host, whose event loops may share its threads
+     * @param channels created by this platform's network; the event loops run on its threads, so close it after the host
      */
-    MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network);
+    MultiRaftHost host(HostSettings settings, HostDependencies dependencies, RaftChannels channels);
 
     /** Returns the receiver of the peers' Raft messages, which passes them to the host. */
     default PeerListener peerListener(MultiRaftHost host) {

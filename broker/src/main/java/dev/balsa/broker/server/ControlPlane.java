@@ -35,7 +35,7 @@ import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerCalls;
-import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.replication.reassignment.Successors;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
@@ -70,7 +70,7 @@ final class ControlPlane {
     final LogStartPoller logStarts;
     final ClusterRecovery recovery;
 
-    private final GrpcPeerTransport transport;
+    private final TcpPeerTransport transport;
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(

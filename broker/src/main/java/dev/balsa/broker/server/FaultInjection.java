@@ -92,6 +92,13 @@ final class FaultInjection {
         return faults != null && faults.isPaused();
     }
 
+    /** Runs the task whenever a fault ends, which may have been a pause. */
+    void onPauseEnded(Runnable task) {
+        if (faults != null) {
+            faults.addHealListener(task);
+        }
+    }
+
     /** @param executor resumes intercepted requests */
     Interception interception(MetadataSource metadata, Executor executor) {
         RequestInterceptor interceptor =

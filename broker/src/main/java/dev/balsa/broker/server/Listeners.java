@@ -125,10 +125,10 @@ final class Listeners {
             throws IOException {
         Endpoint endpoint = settings.peerListener();
         Executor executor = context.threads().calls();
-        ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor);
         var receiver = context.dependencies().platform().peerListener(replication.host);
-        builder.addService(replication.transport.start(context.faults().wrap(receiver)))
-                .addService(node.handOverPeerListener())
+        var raft = replication.transport.start(context.faults().wrap(receiver));
+        ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor, raft);
+        builder.addService(node.handOverPeerListener())
                 .addService(control.peers.detourService(layer.memory()))
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()));

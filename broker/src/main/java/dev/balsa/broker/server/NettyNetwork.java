@@ -10,6 +10,7 @@ import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.peer.transport.NettyCallChannels;
 import dev.balsa.broker.peer.transport.NettyRaftChannels;
 import dev.balsa.broker.peer.transport.PeerListeners;
+import dev.balsa.broker.peer.transport.PeerSocket;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -21,12 +22,13 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ServiceLoader;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** The production network: Netty sockets on one shared event loop group. */
 record NettyNetwork(EventLoops loops, BrokerSecurity security) implements BrokerNetwork {
     @Override
-    public RaftChannels raftChannels(TransportSettings settings) {
-        return new NettyRaftChannels(settings, loops, peerChannels());
+    public RaftChannels raftChannels(TransportSettings settings, int raftLoops) {
+        return new NettyRaftChannels(settings, raftLoops, loops, peerChannels());
     }
 
     @Override
@@ -35,7 +37,7 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     }
 
     @Override
-    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
+    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft)
             throws IOException {
         return PeerListeners.builder(
                         GrpcServers.address(endpoint),
@@ -43,7 +45,7 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
                         security.wrongPorts(),
                         settings,
                         loops,
-                        executor)
+                        executor, raft)
                 .intercept(MisdirectedCalls.ofClients(security.wrongPorts()));
     }
 

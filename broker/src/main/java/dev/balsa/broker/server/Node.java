@@ -14,6 +14,7 @@ import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.peer.PeerRoutes;
 import dev.balsa.broker.peer.Traffic;
 import dev.balsa.broker.peer.transport.DiscoveryService;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.WrongPortLog;
@@ -446,7 +447,7 @@ public final class Node implements AutoCloseable {
         if (discoveryListener == null) {
             Endpoint endpoint = settings.peerListener();
             discoveryListener = GrpcServers.bind(
-                    network.peerListener(endpoint, TransportSettings.DEFAULT, Runnable::run)
+                    network.peerListener(endpoint, TransportSettings.DEFAULT, Runnable::run, TcpPeerTransport::reject)
                             .addService(service),
                     "peer.listener=" + endpoint);
         }

@@ -8,9 +8,10 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.peer.PeerRoutes;
-import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.broker.peer.transport.PeerIdentity;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.replication.leadership.ElectionHistory;
 import dev.balsa.broker.replication.leadership.ElectionLog;
@@ -35,7 +36,7 @@ final class Replication {
     final ElectionHistory elections;
     final ElectionLog electionLog;
     final ClusterAddresses addresses;
-    final GrpcPeerTransport transport;
+    final TcpPeerTransport transport;
     final MultiRaftHost host;
 
     /** Stops with the transport. */
@@ -58,9 +59,14 @@ final class Replication {
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         peerTimer = platform.timer("balsa-peers");
+        HostSettings settings = context.settings()
+                .host(Runtime.getRuntime().availableProcessors(), context.heap().account(HeapUse.ENTRY_CACHE));
+        RaftChannels channels = context.resources()
+                .add("Raft threads", context.network().raftChannels(TransportSettings.DEFAULT, settings.loops()));
         transport = context.resources()
-                .add("peer transport", openTransport(routes, admission.withMaxBatchBytes(maxBatchBytes)));
-        host = context.resources().add("Raft host", openHost(metadata));
+                .add("peer transport", openTransport(channels, routes, admission.withMaxBatchBytes(maxBatchBytes)));
+        context.faults().onPauseEnded(transport::resume);
+        host = context.resources().add("Raft host", openHost(settings, channels, metadata));
         inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
     }
 
@@ -105,21 +111,21 @@ final class Replication {
         return maxBytes == 0 ? BatchLimit.HIGHEST : BatchLimit.ofMemory(brokerId, maxBytes);
     }
 
-    private GrpcPeerTransport openTransport(PeerRoutes routes, PeerAdmission admission) {
+    private TcpPeerTransport openTransport(RaftChannels channels, PeerRoutes routes, PeerAdmission admission) {
         ReplicaId self = context.storage().self();
-        return new GrpcPeerTransport(
+        return new TcpPeerTransport(
                 new PeerIdentity(context.identity().clusterId(), self.brokerId(), self.incarnation()),
                 addresses,
                 admission,
                 leaderships,
-                context.network().raftChannels(TransportSettings.DEFAULT).following(routes),
+                channels, routes, context.faults()::isPaused,
                 peerTimer,
                 TransportSettings.DEFAULT,
                 context.clock(),
                 new Random(context.dependencies().seeds().getAsLong()));
     }
 
-    private MultiRaftHost openHost(MetadataSource metadata) {
+    private MultiRaftHost openHost(HostSettings settings, RaftChannels channels, MetadataSource metadata) {
         long seed = context.dependencies().seeds().getAsLong();
         HostDependencies dependencies = new HostDependencies(
                 context.storage().logs(),
@@ -129,9 +135,7 @@ final class Replication {
                 context.threads().coldReads(),
                 context.fatal()::accept,
                 new MoveThrottle(metadata, context.brokerId(), context.clock()));
-        HostSettings settings = context.settings()
-                .host(Runtime.getRuntime().availableProcessors(), context.heap().account(HeapUse.ENTRY_CACHE));
         context.heap().account(HeapUse.ENTRY_CACHE).set(settings.cacheBytes() * settings.loops());
-        return context.dependencies().platform().host(settings, dependencies, context.network());
+        return context.dependencies().platform().host(settings, dependencies, channels);
     }
 }

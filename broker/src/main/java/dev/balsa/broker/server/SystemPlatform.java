@@ -3,6 +3,8 @@ package dev.balsa.broker.server;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.peer.transport.NettyRaftChannels;
+import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -65,16 +67,9 @@ class SystemPlatform implements BrokerPlatform {
         return RocksStateStore.open(files, directory, heap.fit(RocksStateStore.MEMORY_BYTES));
     }
 
-    /**
-     * Shares one thread if there is a single Raft event loop and a single network thread: on few cores the two would
-     * mostly wake each other and wait for a CPU. With more threads, most messages cross threads anyway.
-     */
     @Override
-    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network) {
-        if (settings.loops() == 1 && network instanceof NettyNetwork(EventLoops loops, var _) && loops.isOneThread()) {
-            return MultiRaftHost.sharing(loops.group().next(), settings, dependencies);
-        }
-        return MultiRaftHost.threaded(settings, dependencies);
+    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, RaftChannels channels) {
+        return MultiRaftHost.sharing(((NettyRaftChannels) channels).loopExecutors(), settings, dependencies);
     }
 
     @Override

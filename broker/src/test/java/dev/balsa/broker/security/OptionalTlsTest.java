@@ -6,6 +6,7 @@ import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.peer.transport.NettyCallChannels;
 import dev.balsa.broker.peer.transport.PeerListeners;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.common.net.ChannelSecurity;
 import io.grpc.ManagedChannel;
@@ -20,11 +21,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,12 +34,7 @@ class OptionalTlsTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 5, 300, 16_384})
     void servesTlsAndPlaintextHoweverTheBytesAreSplit(int segmentBytes, @TempDir Path directory) throws Exception {
-        var ca = CertificateAuthority.openOrCreate(directory);
-        var own = ca.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
-        var tls = new PeerTls(
-                new SecuritySettings.PeerFiles(
-                        own.certificate(), own.key(), ca.certificateFile(), Set.of(), List.of(), PeerTlsMode.PREFER),
-                InstantSource.system());
+        PeerTls tls = TestPeerTls.issue(directory, "127.0.0.1", PeerTlsMode.PREFER);
         try (var loops = EventLoops.withThreads(1);
                 ExecutorService threads = Executors.newCachedThreadPool();
                 var relay = new ServerSocket(0, 1, LOOPBACK)) {
@@ -52,7 +44,7 @@ class OptionalTlsTest {
                             WrongPortLog.silent(),
                             TransportSettings.DEFAULT,
                             loops,
-                            threads)
+                            threads, TcpPeerTransport::reject)
                     .addService(new HealthStatusManager().getHealthService())
                     .build()
                     .start();

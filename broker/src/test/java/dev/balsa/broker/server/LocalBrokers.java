@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,6 +44,7 @@ public final class LocalBrokers implements AutoCloseable {
     private volatile long heapBytes = Runtime.getRuntime().maxMemory();
     private volatile Map<HeapUse, Long> heapMaximums = Map.of();
     private volatile Optional<ObjectStore> objectStore = Optional.empty();
+    private BiFunction<Integer, BrokerPlatform, BrokerPlatform> routing = (_, platform) -> platform;
     private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
@@ -176,7 +178,7 @@ public final class LocalBrokers implements AutoCloseable {
                         system.seeds(),
                         files,
                         system.ids(),
-                        customize(system.platform(), heapBytes, objectStore)),
+                        customize(routing.apply(id, system.platform()), heapBytes, objectStore)),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;
@@ -195,6 +197,12 @@ public final class LocalBrokers implements AutoCloseable {
     /** Gives brokers that start later this store, in place of {@code object.store.url}. */
     public LocalBrokers objectStore(ObjectStore store) {
         objectStore = Optional.of(store);
+        return this;
+    }
+
+    /** Makes brokers that start later connect to each other through these links. */
+    LocalBrokers connectThrough(ProxiedLinks links) {
+        routing = (id, _) -> links.platform(peerPort(id));
         return this;
     }
 

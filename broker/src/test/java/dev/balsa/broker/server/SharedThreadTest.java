@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
@@ -49,7 +51,8 @@ class SharedThreadTest {
     void sharesThreadOnlyWithOneLoopAndOneNetworkThread(int networkThreads, int loops, String expected)
             throws Exception {
         try (EventLoops network = EventLoops.withThreads(networkThreads);
-                MultiRaftHost host = host(network, loops, System::nanoTime)) {
+                RaftChannels channels = channels(network, loops);
+ MultiRaftHost host = host(channels, System::nanoTime)) {
             CompletableFuture<String> name = new CompletableFuture<>();
             host.onMessages(
                     List.of(), () -> name.complete(Thread.currentThread().getName()));
@@ -61,7 +64,8 @@ class SharedThreadTest {
     @Test
     void busyEventLoopDoesNotStarveSockets() throws Exception {
         try (EventLoops network = EventLoops.withThreads(1);
-                MultiRaftHost host = host(network, 1, System::nanoTime)) {
+                RaftChannels channels = channels(network, 1);
+ MultiRaftHost host = host(channels, System::nanoTime)) {
             SocketAddress address = listenAndHangUp(network);
             keepBusy(host, () -> {});
             for (int i = 0; i < 180; i++) {
@@ -81,7 +85,8 @@ class SharedThreadTest {
     void aBusyLoopGetsAsMuchTimeAsABusyNetwork() throws Exception {
         AtomicLong nowNanos = new AtomicLong();
         try (EventLoops network = EventLoops.withThreads(1);
-                MultiRaftHost host = host(network, 1, nowNanos::get)) {
+                RaftChannels channels = channels(network, 1);
+ MultiRaftHost host = host(channels, nowNanos::get)) {
             CompletableFuture<Long> endNanos = new CompletableFuture<>();
             network.group().execute(() -> {
                 keepBusy(host, () -> nowNanos.addAndGet(EVENT_NANOS));
@@ -124,8 +129,12 @@ class SharedThreadTest {
                 .localAddress();
     }
 
+    private static RaftChannels channels(EventLoops network, int loops) {
+        return new NettyNetwork(network, BrokerSecurity.none()).raftChannels(TransportSettings.DEFAULT, loops);
+    }
+
     /** A host without groups on an in-memory disk. */
-    private static MultiRaftHost host(EventLoops network, int loops, MonotonicClock clock) throws IOException {
+    private static MultiRaftHost host(RaftChannels channels, MonotonicClock clock) throws IOException {
         CrashFs disk = new CrashFs(1);
         Path directory = Path.of("/data");
         DataDirectory.format(disk, directory, new DataDirectory.Identity("c", 1, new UUID(1, 2), List.of()));
@@ -144,9 +153,9 @@ class SharedThreadTest {
                 store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail, CatchUpThrottle.NONE);
         return new SystemPlatform()
                 .host(
-                        HostSettings.DEFAULT.withLoops(loops),
+                        HostSettings.DEFAULT.withLoops(channels.loops()),
                         dependencies,
-                        new NettyNetwork(network, BrokerSecurity.none()));
+channels);
     }
 
     private static final class NoPeers implements PeerTransport {

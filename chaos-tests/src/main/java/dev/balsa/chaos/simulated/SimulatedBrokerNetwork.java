@@ -5,15 +5,16 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.transport.PeerSocket;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** The listeners and outbound channels of a simulated broker. */
 record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process) implements BrokerNetwork {
@@ -21,15 +22,8 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
             new SimulatedChannel.Timeouts(TimeUnit.SECONDS.toMicros(20), TimeUnit.SECONDS.toMicros(25));
 
     @Override
-    public RaftChannels raftChannels(TransportSettings settings) {
-        // One timeout models both a failed keepalive ping and unacknowledged data.
-        SimulatedChannel.Timeouts timeouts = new SimulatedChannel.Timeouts(
-                microseconds(settings.connectTimeout()), microseconds(settings.keepAliveTimeout()));
-        return address -> new SimulatedChannel(network, process, address.host() + ":" + address.port(), timeouts);
-    }
-
-    private static long microseconds(Duration duration) {
-        return duration.toNanos() / 1_000;
+    public RaftChannels raftChannels(TransportSettings settings, int loops) {
+        return new SimulatedRaftChannels(network, process, settings, loops);
     }
 
     @Override
@@ -38,8 +32,9 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
     }
 
     @Override
-    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor) {
-        return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port());
+    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft) {
+        return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port())
+                .addService(SimulatedPeerSocket.service(process, raft));
     }
 
     @Override

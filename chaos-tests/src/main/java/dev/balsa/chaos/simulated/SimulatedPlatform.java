@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
@@ -169,7 +170,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     }
 
     @Override
-    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork brokerNetwork) {
+    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, RaftChannels channels) {
         var charged = new CpuCosts.Sending(dependencies.transport(), process.cpu());
         HostDependencies filtered = new HostDependencies(
                 dependencies.store(),

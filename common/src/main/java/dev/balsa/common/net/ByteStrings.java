@@ -7,23 +7,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
-/** Zero-copy access to the bytes fields of a protobuf message that the caller owns exclusively. */
+/** Zero-copy access to the bytes fields of a protobuf message. */
 public final class ByteStrings {
     private ByteStrings() {}
-
-    /**
-     * Returns the field's backing array if the field fills it, as with generated parsers, and otherwise a copy. The
-     * caller may modify the array and must discard the message.
-     */
-    public static byte[] takeArray(ByteString field) {
-        ByteBuffer bytes = view(field);
-        if (bytes.arrayOffset() == 0 && bytes.array().length == bytes.remaining()) {
-            return bytes.array();
-        }
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.get(copy);
-        return copy;
-    }
 
     /**
      * Returns an array-backed view of the field, or a copy if it is fragmented; callers must not modify it. {@link

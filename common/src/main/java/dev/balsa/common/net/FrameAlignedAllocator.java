@@ -27,6 +27,7 @@ public final class FrameAlignedAllocator extends DefaultMaxMessagesRecvByteBufAl
 
     private final int maxBytes;
     private final boolean fromClients;
+    private volatile boolean isAligning = true;
 
     private FrameAlignedAllocator(boolean fromClients, int maxFrames) {
         this.fromClients = fromClients;
@@ -51,6 +52,11 @@ public final class FrameAlignedAllocator extends DefaultMaxMessagesRecvByteBufAl
     /** Creates an allocator with the same read sizes but no alignment, for either side of a TLS connection. */
     public static RecvByteBufAllocator forTls(int maxFrames) {
         return new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, maxFrames * FRAME_BYTES);
+    }
+
+    /** Keeps only the adaptive sizes, if this allocator has a single connection that turns out to be no HTTP/2. */
+    public void stopAligning() {
+        isAligning = false;
     }
 
     @Override
@@ -85,9 +91,12 @@ public final class FrameAlignedAllocator extends DefaultMaxMessagesRecvByteBufAl
             if (nextBytes == adaptiveBytes) {
                 adapt(bytes);
             }
-            frames.advance(buffer, buffer.writerIndex() - bytes, buffer.writerIndex());
+            int missing = 0;
+            if (isAligning) {
+                frames.advance(buffer, buffer.writerIndex() - bytes, buffer.writerIndex());
+                missing = frames.missingBytes();
+            }
             buffer = Unpooled.EMPTY_BUFFER;
-            int missing = frames.missingBytes();
             nextBytes = missing > 0 && missing < adaptiveBytes ? missing : adaptiveBytes;
         }
 

@@ -38,28 +38,18 @@ public final class MultiRaftHost implements RaftHost {
         this.dependencies = dependencies;
     }
 
-    /** Creates and starts a host with a dedicated thread per event loop. */
-    public static MultiRaftHost threaded(HostSettings settings, HostDependencies dependencies) {
-        MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
-        for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(
-                    settings,
-                    new ThreadLoopDriver("balsa-loop-" + i, dependencies.clock(), host.dependencies.failures()));
-        }
-        return host;
-    }
-
     /**
-     * Creates a host that runs on the caller's executor. Sharing the network thread avoids a thread wake-up between
-     * request and response, but any blocking call stalls both.
+     * Creates and starts a host that runs on the caller's executors. Sharing the threads of the sockets avoids a thread
+     * wake-up for each message, but any blocking call stalls both.
      *
-     * @param thread single-threaded; must accept tasks until {@link #close} returns. The host does not shut it down
+     * @param threads one for each event loop. Each is single-threaded, and must accept tasks until {@link #close}
+     *     returns. The host does not shut them down
      */
     public static MultiRaftHost sharing(
-            ScheduledExecutorService thread, HostSettings settings, HostDependencies dependencies) {
+            List<ScheduledExecutorService> threads, HostSettings settings, HostDependencies dependencies) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new ExecutorLoopDriver(thread, dependencies.clock(), host.dependencies.failures()));
+            host.addLoop(settings, new LoopDriver(threads.get(i), dependencies.clock(), host.dependencies.failures()));
         }
         return host;
     }
@@ -377,7 +367,12 @@ public final class MultiRaftHost implements RaftHost {
 
     /** Returns the position of the group's event loop in {@link #loopExecutors}. Thread-safe. */
     public int loopNumber(RaftGroupId id) {
-        return Math.floorMod(Long.hashCode(id.value()), loops.size());
+        return loopNumber(id, loops.size());
+    }
+
+    /** Returns the group's event loop on any host with this many loops. The peer protocol depends on this rule. */
+    public static int loopNumber(RaftGroupId id, int loops) {
+        return Math.floorMod(Long.hashCode(id.value()), loops);
     }
 
     /** Reports only the first failure, since several loops may observe the same one. */

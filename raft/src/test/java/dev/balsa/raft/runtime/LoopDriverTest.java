@@ -15,6 +15,7 @@ import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.membership.Configuration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -28,13 +29,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests with real threads that an idle event loop loses no task or wake-up. */
 @Timeout(600)
-@ParameterizedClass(name = "on a shared thread: {0}")
-@ValueSource(booleans = {false, true})
 @SkippedForMutants
 class LoopDriverTest {
     private static final int THREADS = 4;
@@ -125,11 +122,6 @@ class LoopDriverTest {
     }
 
     private final ScheduledExecutorService shared = Executors.newSingleThreadScheduledExecutor();
-    private final boolean isShared;
-
-    LoopDriverTest(boolean isShared) {
-        this.isShared = isShared;
-    }
 
     @AfterEach
     void endThread() {
@@ -145,9 +137,7 @@ class LoopDriverTest {
                 Runnable::run,
                 failures,
                 CatchUpThrottle.NONE);
-        return isShared
-                ? MultiRaftHost.sharing(shared, settings, dependencies)
-                : MultiRaftHost.threaded(settings, dependencies);
+        return MultiRaftHost.sharing(Collections.nCopies(settings.loops(), shared), settings, dependencies);
     }
 
     private static RaftGroup start(MultiRaftHost host, Journal journal, Counter counter) {

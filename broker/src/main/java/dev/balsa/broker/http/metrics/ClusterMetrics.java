@@ -6,7 +6,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.broker.peer.transport.TransportCounters;
 import dev.balsa.raft.runtime.ElectionCounts;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -23,7 +23,7 @@ public record ClusterMetrics(
         BrokerIdentity identity,
         MetadataSource metadata,
         MultiRaftHost host,
-        GrpcPeerTransport transport,
+        TcpPeerTransport transport,
         IntPredicate isAlive,
         BooleanSupplier reachesController)
         implements MetricSource {
@@ -50,6 +50,10 @@ public record ClusterMetrics(
         samples.add(Metric.RAFT_ELECTIONS, (double) elections.lost(), "lost");
         TransportCounters.Snapshot peers = transport.counters().snapshot();
         samples.add(Metric.PEER_CONNECTIONS_LOST, (double) peers.connectionsLost());
+        samples.add(Metric.PEER_SENT_BYTES, (double) peers.sentBytes());
+        samples.add(Metric.PEER_SHARED_BYTES, (double) peers.sharedBytes());
+        samples.add(Metric.PEER_RELAYED_BYTES, (double) peers.relayedBytes());
+        samples.add(Metric.PEER_HANDOFFS, (double) peers.handoffs());
         samples.add(Metric.PEER_MESSAGES_DROPPED, (double) peers.droppedNotConnected(), "not_connected");
         samples.add(Metric.PEER_MESSAGES_DROPPED, (double) peers.droppedQueueFull(), "queue_full");
     }

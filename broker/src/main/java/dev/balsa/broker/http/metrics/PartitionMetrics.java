@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.peer.transport.TcpPeerTransport;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Role;
@@ -31,7 +31,7 @@ public final class PartitionMetrics implements MetricSource {
     private final BrokerIdentity identity;
     private final MetadataSource metadata;
     private final MultiRaftHost host;
-    private final GrpcPeerTransport transport;
+    private final TcpPeerTransport transport;
     private final KnownLeaders leaders;
     private final IntPredicate isAlive;
     private @Nullable Inputs counted;
@@ -42,7 +42,7 @@ public final class PartitionMetrics implements MetricSource {
             BrokerIdentity identity,
             MetadataSource metadata,
             MultiRaftHost host,
-            GrpcPeerTransport transport,
+            TcpPeerTransport transport,
             KnownLeaders leaders,
             IntPredicate isAlive) {
         this.identity = identity;

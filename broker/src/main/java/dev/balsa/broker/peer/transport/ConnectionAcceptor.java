@@ -1,130 +1,173 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.proto.internal.v1.ConnectRequest;
-import dev.balsa.proto.internal.v1.ConnectResponse;
-import dev.balsa.proto.internal.v1.PeerServiceGrpc;
+import dev.balsa.proto.internal.v1.PeerHello;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerListener;
-import io.grpc.BindableService;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.ServerCalls;
-import io.grpc.stub.StreamObserver;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/** Accepts peer connections. A new connection replaces the previous one of the same broker and type. */
-final class ConnectionAcceptor implements BindableService {
-    /** A large entry takes up to a sixteenth of the heap, and every peer may send one at the same moment. */
-    static final int MAX_LARGE_ENTRIES = 4;
-
-    private record Key(int brokerId, ConnectionType type) {}
+/**
+ * Accepts peer connections. A new connection replaces the previous one of the same broker, type and event loop.
+ * Thread-safe.
+ */
+final class ConnectionAcceptor {
+    /** Each holds at most one read and one write buffer per direction. */
+    private static final int MAX_RELAYS = 512;
 
     private final TransportDependencies dependencies;
     private final PeerListener listener;
     private final IntConsumer onPeerConnected;
-    private final Map<Key, InboundConnection> connections = new ConcurrentHashMap<>();
-    private final Map<Integer, AtomicLong> frames = new ConcurrentHashMap<>();
-    private volatile boolean isClosed;
+    private final Predicate<String> isConnectedTo;
 
-    /** @param onPeerConnected receives the broker id of each accepted connection */
-    ConnectionAcceptor(TransportDependencies dependencies, PeerListener listener, IntConsumer onPeerConnected) {
+    // Guarded by this. Their order is fixed, so that simulations are deterministic.
+    private final Set<InboundConnection> connections = new LinkedHashSet<>();
+    private final Set<DetourRelay> relays = new LinkedHashSet<>();
+    private boolean isClosed;
+
+    /** By broker id: the data connection of each of its event loops, and then its control connection. */
+    private final Map<Integer, AtomicReferenceArray<@Nullable InboundConnection>> established =
+            new ConcurrentHashMap<>();
+
+    private final Map<Integer, AtomicLong> reads = new ConcurrentHashMap<>();
+    private final Map<Integer, QueueCapacity> responseCapacities = new ConcurrentHashMap<>();
+
+    /**
+     * @param onPeerConnected receives the broker id of each accepted connection
+     * @param isConnectedTo whether an endpoint is that of a connected peer, so that a detour reaches no other address
+     */
+    ConnectionAcceptor(
+            TransportDependencies dependencies,
+            PeerListener listener,
+            IntConsumer onPeerConnected,
+            Predicate<String> isConnectedTo) {
         this.dependencies = dependencies;
         this.listener = listener;
         this.onPeerConnected = onPeerConnected;
+        this.isConnectedTo = isConnectedTo;
     }
 
-    @Override
-    public ServerServiceDefinition bindService() {
-        MethodDescriptor<ConnectRequest, ConnectResponse> method = PeerServiceGrpc.getConnectMethod();
-        return ServerServiceDefinition.builder(ServiceDescriptor.newBuilder(PeerServiceGrpc.SERVICE_NAME)
-                        .addMethod(method)
-                        .build())
-                .addMethod(method, ServerCalls.asyncBidiStreamingCall(this::open))
-                .build();
-    }
-
-    PeerIdentity self() {
-        return dependencies.self();
-    }
-
-    TransportSettings settings() {
-        return dependencies.settings();
-    }
-
-    TransportCounters counters() {
-        return dependencies.counters();
-    }
-
-    LeadershipTable leaderships() {
-        return dependencies.leaderships();
+    /** Call it on the socket's thread. */
+    synchronized void accept(PeerSocket socket) {
+        if (isClosed) {
+            FrameCodec.reject(socket, stopping());
+            return;
+        }
+        InboundConnection connection = new InboundConnection(socket, this, dependencies);
+        connections.add(connection);
+        socket.listen(connection);
     }
 
     PeerListener listener() {
         return listener;
     }
 
-    void onAccepted(InboundConnection connection, int brokerId, ConnectionType type) {
-        InboundConnection older = connections.put(new Key(brokerId, type), connection);
-        if (older != null) {
-            older.close(Status.ABORTED.withDescription("replaced by a newer connection from the same broker"));
+    /** Returns the connection on which a broker sends the data of a Raft group, or null. */
+    @Nullable
+    FrameWriter dataConnection(int brokerId, RaftGroupId group) {
+        var slots = established.get(brokerId);
+        InboundConnection connection =
+                slots == null ? null : slots.get(MultiRaftHost.loopNumber(group, slots.length() - 1));
+        return connection == null ? null : connection.writer();
+    }
+
+    /** Counts the reads from a broker's connections. */
+    AtomicLong readsFrom(int brokerId) {
+        return reads.computeIfAbsent(brokerId, _ -> new AtomicLong());
+    }
+
+    QueueCapacity responseCapacity(int brokerId) {
+        return responseCapacities.computeIfAbsent(
+                brokerId,
+                _ -> new QueueCapacity(dependencies.settings().controlQueueBytes(), dependencies.largeEntries()));
+    }
+
+    void onAccepted(InboundConnection connection, PeerHello hello, ConnectionType type) {
+        Status replaced = Status.ABORTED.withDescription("replaced by a newer connection from the same broker");
+        int loops = hello.getLoopCount();
+        synchronized (this) {
+            var slots = established.get(hello.getBrokerId());
+            if (slots == null || slots.length() != loops + 1) {
+                closeAll(hello.getBrokerId(), replaced);
+                slots = new AtomicReferenceArray<>(loops + 1);
+                established.put(hello.getBrokerId(), slots);
+            }
+            InboundConnection older = slots.getAndSet(type == ConnectionType.DATA ? hello.getLoop() : loops, connection);
+            if (older != null) {
+                older.close(replaced);
+            }
         }
-        if (isClosed) {
-            connection.close(stopping());
+        onPeerConnected.accept(hello.getBrokerId());
+    }
+
+    synchronized void onClosed(InboundConnection connection, int brokerId) {
+        connections.remove(connection);
+        var slots = established.get(brokerId);
+        for (int i = 0; slots != null && i < slots.length(); i++) {
+            slots.compareAndSet(i, connection, null);
         }
-        onPeerConnected.accept(brokerId);
     }
 
-    /** Approximate: each network thread may exceed the limit by one. */
-    boolean hasCapacityForLargeEntry() {
-        long receiving = connections.values().stream()
-                .filter(InboundConnection::isReceivingLargeEntry)
-                .count();
-        return receiving < MAX_LARGE_ENTRIES;
+    /** Hands the socket to a relay, on the loop's thread. Returns false if there is no route. */
+    synchronized boolean relay(PeerSocket socket, Frame.DetourRequest request, int loop) {
+        if (isClosed
+                || relays.size() >= MAX_RELAYS
+                || request.path().contains(dependencies.self().brokerId())
+                || !isConnectedTo.test(request.endpoint())) {
+            return false;
+        }
+        DetourRelay relay = new DetourRelay(socket, dependencies, this::onRelayClosed);
+        relays.add(relay);
+        relay.start(request, loop);
+        return true;
     }
 
-    void onClosed(InboundConnection connection) {
-        connections.values().remove(connection);
+    synchronized void checkRoutes() {
+        relays.forEach(DetourRelay::checkRoute);
     }
 
-    void close() {
+    synchronized void maintain() {
+        connections.forEach(InboundConnection::maintain);
+    }
+
+    synchronized void resume() {
+        connections.forEach(InboundConnection::resume);
+        relays.forEach(DetourRelay::resume);
+    }
+
+    synchronized void disconnect(int brokerId) {
+        closeAll(brokerId, PeerHandshake.NOT_ADMITTED);
+    }
+
+    synchronized void close() {
         isClosed = true;
-        connections.values().forEach(connection -> connection.close(stopping()));
+        connections.forEach(connection -> connection.close(stopping()));
+        relays.forEach(DetourRelay::close);
     }
 
-    private StreamObserver<ConnectRequest> open(StreamObserver<ConnectResponse> responses) {
-        ServerCallStreamObserver<ConnectResponse> call = (ServerCallStreamObserver<ConnectResponse>) responses;
-        InboundConnection connection = new InboundConnection(call, this);
-        call.disableAutoRequest();
-        call.setOnCancelHandler(() -> onClosed(connection));
-        call.request(1);
-        return connection;
+    private synchronized void onRelayClosed(DetourRelay relay) {
+        relays.remove(relay);
     }
 
-    private static Status stopping() {
-        return Status.UNAVAILABLE.withDescription("the broker is shutting down");
-    }
-
-    PeerAdmission admission() {
-        return dependencies.admission();
-    }
-
-    void disconnect(int brokerId) {
-        for (ConnectionType type : ConnectionType.values()) {
-            InboundConnection connection = connections.remove(new Key(brokerId, type));
+    private void closeAll(int brokerId, Status status) {
+        var slots = established.remove(brokerId);
+        for (int i = 0; slots != null && i < slots.length(); i++) {
+            InboundConnection connection = slots.get(i);
             if (connection != null) {
-                connection.close(PeerHandshake.NOT_ADMITTED);
+                connection.close(status);
             }
         }
     }
 
-    /** Counts what has arrived from a broker. */
-    AtomicLong framesFrom(int brokerId) {
-        return frames.computeIfAbsent(brokerId, _ -> new AtomicLong());
+    private static Status stopping() {
+        return Status.UNAVAILABLE.withDescription("the broker is shutting down");
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.raft.message.RaftMessage;
 import org.jspecify.annotations.Nullable;
 
 /** Separates control from data traffic, so that megabytes of entries never delay a vote or heartbeat. */
@@ -25,9 +24,5 @@ enum ConnectionType {
             }
         }
         return null;
-    }
-
-    static ConnectionType of(RaftMessage message) {
-        return message.isData() ? DATA : CONTROL;
     }
 }

@@ -35,7 +35,11 @@ public record EventLoops(
     }
 
     public static EventLoops withThreads(int threads) {
-        var names = Thread.ofPlatform().name("balsa-net-", 0).daemon().factory();
+        return withThreads(threads, "balsa-net-");
+    }
+
+    static EventLoops withThreads(int threads, String namePrefix) {
+        var names = Thread.ofPlatform().name(namePrefix, 0).daemon().factory();
         if (Epoll.isAvailable()) {
             return new EventLoops(
                     new MultiThreadIoEventLoopGroup(threads, names, EpollIoHandler.newFactory()),
@@ -48,7 +52,7 @@ public record EventLoops(
                 NioServerSocketChannel.class);
     }
 
-    public boolean isOneThread() {
+    boolean isOneThread() {
         return StreamSupport.stream(group.spliterator(), false).count() == 1;
     }
 

@@ -1,112 +1,63 @@
 package dev.balsa.broker.peer.transport;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.replication.leadership.ElectionCauses;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.proto.internal.v1.EntryPart;
-import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
-import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.List;
-import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 
 /**
- * Queues one connection's outbound messages and batches them into frames. Any thread may reserve capacity before adding
- * messages; all other access is confined to the connection's serial tasks.
+ * Holds one connection's outbound messages, and encodes them only as fast as the socket takes them. Confined to the
+ * socket's thread.
  */
 final class FrameQueue {
-    private static final int MAX_ANNOUNCEMENTS_PER_FRAME = 4096;
+    /** Sizes a buffer, and need not be exact. */
+    private static final int TYPICAL_FRAME_BYTES = 64;
 
-    /** The receiver's event loop handles no ping during a frame, and small entries cost as much time as large ones. */
-    static final int FRAME_TARGET_ENTRIES = 128;
-
-    /** The default queue holds two large entries, whatever their size, and has room for others beside them. */
-    private static final int MAX_CHARGED_BYTES = 12 << 20;
-
-    private final TransportSettings settings;
     private final LeadershipTable leaderships;
     private final int selfId;
-    private final long maxBytes;
-    private final QueuedLargeEntries largeEntries;
-    private final AtomicInteger reservedLargeEntries = new AtomicInteger();
-    private final AtomicLong reservedBytes = new AtomicLong();
+    private final UUID peer;
+    private final QueueCapacity capacity;
+    private final SharedPayloads payloads;
     private final ArrayDeque<GroupMessage> messages = new ArrayDeque<>();
-    private final SortedSet<RaftGroupId> announcements = new TreeSet<>();
-    /** How much of the first message's large entry has been sent. */
-    private int sentEntryBytes;
+    private final TreeSet<RaftGroupId> announcements = new TreeSet<>();
 
-    FrameQueue(
-            TransportSettings settings,
-            LeadershipTable leaderships,
-            int selfId,
-            long maxBytes,
-            QueuedLargeEntries largeEntries) {
-        this.settings = settings;
+    /** The size of the queued messages without their shared payloads, as an upper bound. */
+    private long unsharedBytes;
+
+    // How much of the first message has been written.
+    private boolean isStarted;
+    private int entryIndex;
+    private int entryOffset;
+
+    /** @param peer the incarnation at the other end of the connection */
+    FrameQueue(LeadershipTable leaderships, int selfId, UUID peer, QueueCapacity capacity, SharedPayloads payloads) {
         this.leaderships = leaderships;
         this.selfId = selfId;
-        this.maxBytes = maxBytes;
-        this.largeEntries = largeEntries;
+        this.peer = peer;
+        this.capacity = capacity;
+        this.payloads = payloads;
     }
 
-    /** The capacity that a message takes. */
-    static long chargedBytes(GroupMessage message) {
-        return Math.min(MAX_CHARGED_BYTES, MessageMapper.maxEncodedBytes(message.message()));
-    }
-
-    /** Returns the message's first entry if it travels in parts. Raft's size limits put such an entry first. */
-    static @Nullable Entry largeEntry(GroupMessage message) {
-        return message.message() instanceof RaftMessage.AppendEntries append
-                        && !append.entries().isEmpty()
-                        && append.entries().getFirst().sizeBytes() > Entry.MAX_REGULAR_BYTES
-                ? append.entries().getFirst()
-                : null;
-    }
-
-    /** Reserves capacity, or returns false if the queue is full. Thread-safe. */
-    boolean tryReserve(long bytes) {
-        if (reservedBytes.addAndGet(bytes) <= maxBytes) {
-            return true;
-        }
-        reservedBytes.addAndGet(-bytes);
-        return false;
-    }
-
-    /** Reserves capacity for one message with a large entry, also in the broker's limit. Thread-safe. */
-    boolean tryReserve(long bytes, Entry large) {
-        if (!tryReserve(bytes)) {
-            return false;
-        }
-        if (!largeEntries.tryAdd(large, reservedLargeEntries.get() == 0)) {
-            reservedBytes.addAndGet(-bytes);
-            return false;
-        }
-        reservedLargeEntries.incrementAndGet();
-        return true;
-    }
-
-    private void release(GroupMessage message) {
-        reservedBytes.addAndGet(-chargedBytes(message));
-        Entry large = largeEntry(message);
-        if (large != null) {
-            reservedLargeEntries.decrementAndGet();
-            largeEntries.remove(large);
-        }
-    }
-
+    /** Adds messages for which capacity is reserved. */
     void add(List<GroupMessage> batch) {
-        messages.addAll(batch);
+        for (GroupMessage message : batch) {
+            messages.add(message);
+            unsharedBytes += unsharedBytes(message);
+            for (Entry entry : entries(message)) {
+                if (SharedPayloads.isShared(entry)) {
+                    payloads.expect(entry);
+                }
+            }
+        }
     }
 
     void announce(Collection<RaftGroupId> groups) {
@@ -120,71 +71,101 @@ final class FrameQueue {
     /** @return the number of dropped messages */
     int clear() {
         int count = messages.size();
-        messages.forEach(this::release);
-        sentEntryBytes = 0;
-        messages.clear();
+        while (!messages.isEmpty()) {
+            List<Entry> entries = entries(messages.getFirst());
+            for (; entryIndex < entries.size(); entryIndex++) {
+                if (SharedPayloads.isShared(entries.get(entryIndex))) {
+                    payloads.abandon(entries.get(entryIndex), entryOffset);
+                }
+                entryOffset = 0;
+            }
+            removeFirst();
+        }
         announcements.clear();
         return count;
     }
 
-    /** Dequeues one frame, with at least one message or a part of one if any is queued. */
-    PeerFrame next() {
-        PeerFrame.Builder frame = PeerFrame.newBuilder();
-        HeartbeatMapper heartbeats = new HeartbeatMapper(frame);
-        long bytes = 0;
-        int entryCount = 0;
-        while (!messages.isEmpty() && bytes < settings.frameTargetBytes() && entryCount < FRAME_TARGET_ENTRIES) {
-            GroupMessage message = messages.getFirst();
-            long size = MessageMapper.maxEncodedBytes(message.message());
-            if (bytes > 0 && bytes + size > settings.frameMaxBytes()) {
-                break;
+    /** Writes until the queue is empty or the socket is full, without flushing. Returns the number of bytes. */
+    long writeTo(PeerSocket socket) {
+        FrameOutput out = new FrameOutput(socket, unsharedBytes + (long) TYPICAL_FRAME_BYTES * announcements.size());
+        try (out) {
+            // Announcements alternate with messages, so that neither can starve the other.
+            while (!isEmpty() && socket.isWritable()) {
+                if (!messages.isEmpty()) {
+                    writeNext(out, socket.allocator());
+                }
+                if (!isStarted && !announcements.isEmpty()) {
+                    writeAnnouncement(out, announcements.removeFirst());
+                }
             }
-            Entry large = largeEntry(message);
-            if (large != null && sentEntryBytes < large.sizeBytes()) {
-                return frame.setEntryPart(nextPart(large)).build();
-            }
-            messages.removeFirst();
-            if (large != null) {
-                sentEntryBytes = 0;
-                var wire = MessageMapper.toWire(message);
-                List<ByteString> entries = wire.getAppendRequest().getEntriesList();
-                frame.addMessages(wire.toBuilder()
-                        .setAppendRequest(wire.getAppendRequest().toBuilder()
-                                .clearEntries()
-                                .addAllEntries(entries.subList(1, entries.size()))));
-            } else if (!heartbeats.add(message)) {
-                frame.addMessages(MessageMapper.toWire(message));
-            }
-            release(message);
-            bytes += size;
-            entryCount += message.entryCount();
         }
-        Iterator<RaftGroupId> waiting = announcements.iterator();
-        while (waiting.hasNext() && frame.getAnnouncementsCount() < MAX_ANNOUNCEMENTS_PER_FRAME) {
-            addAnnouncement(frame, waiting.next());
-            waiting.remove();
-        }
-        return frame.build();
+        return out.writtenBytes();
     }
 
-    private EntryPart.Builder nextPart(Entry entry) {
-        int partBytes = Math.min(settings.frameTargetBytes(), entry.sizeBytes() - sentEntryBytes);
-        ByteString data = UnsafeByteOperations.unsafeWrap(entry.frame(), sentEntryBytes, partBytes);
-        sentEntryBytes += partBytes;
-        return EntryPart.newBuilder().setEntryBytes(entry.sizeBytes()).setData(data);
+    /** Writes the first message's own frame, or one of its entries, or a part of one. */
+    private void writeNext(FrameOutput out, ByteBufAllocator allocator) {
+        GroupMessage message = messages.getFirst();
+        List<Entry> entries = entries(message);
+        if (isStarted) {
+            writeEntry(out, entries.get(entryIndex), allocator);
+        } else {
+            MessageCodec.write(out.reserve(MessageCodec.maxFrameBytes(message.message())), message, peer);
+            isStarted = true;
+        }
+        if (entryIndex == entries.size()) {
+            removeFirst();
+        }
+    }
+
+    private void writeEntry(FrameOutput out, Entry entry, ByteBufAllocator allocator) {
+        if (!SharedPayloads.isShared(entry)) {
+            writeHeader(out.reserve(FrameType.HEADER_BYTES + entry.sizeBytes()), entry)
+                    .writeBytes(entry.frame());
+            entryIndex++;
+            return;
+        }
+        if (entryOffset == 0) {
+            writeHeader(out.reserve(FrameType.HEADER_BYTES), entry);
+        }
+        ByteBuf part = payloads.take(entry, entryOffset, allocator);
+        entryOffset += part.readableBytes();
+        if (entryOffset == entry.sizeBytes()) {
+            entryOffset = 0;
+            entryIndex++;
+        }
+        out.writePayload(part);
+    }
+
+    private static ByteBuf writeHeader(ByteBuf out, Entry entry) {
+        return out.writeInt(entry.sizeBytes()).writeByte(FrameType.ENTRY.code());
     }
 
     /** Reads the current leadership, so that an announcement is skipped if leadership was lost while it was queued. */
-    private void addAnnouncement(PeerFrame.Builder frame, RaftGroupId group) {
+    private void writeAnnouncement(FrameOutput out, RaftGroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership != null && leadership.brokerId() == selfId) {
-            frame.addAnnouncements(LeadershipAnnouncement.newBuilder()
-                    .setGroupId(group.value())
-                    .setTerm(leadership.term())
-                    .setEnded(leadership.hasEnded())
-                    .setCause(ElectionCauses.encode(leadership.reason()))
-                    .addAllOutOfSync(leadership.outOfSync())
-                    .build());
+            var announcement = new Frame.Announcement(group, leadership);
+            FrameCodec.write(out.reserve(FrameCodec.maxBytes(announcement)), announcement);
         }
+    }
+
+    private void removeFirst() {
+        GroupMessage message = messages.removeFirst();
+        unsharedBytes -= unsharedBytes(message);
+        capacity.release(message);
+        isStarted = false;
+        entryIndex = 0;
+    }
+
+    private static long unsharedBytes(GroupMessage message) {
+        long bytes = MessageCodec.maxFrameBytes(message.message());
+        for (Entry entry : entries(message)) {
+            bytes += FrameType.HEADER_BYTES + (SharedPayloads.isShared(entry) ? 0 : entry.sizeBytes());
+        }
+        return bytes;
+    }
+
+    private static List<Entry> entries(GroupMessage message) {
+        return message.message() instanceof RaftMessage.AppendEntries append ? append.entries() : List.of();
     }
 }

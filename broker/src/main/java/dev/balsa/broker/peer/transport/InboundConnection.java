@@ -1,180 +1,201 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.replication.leadership.ElectionCauses;
-import dev.balsa.broker.replication.leadership.Leadership;
-import dev.balsa.proto.internal.v1.ConnectRequest;
-import dev.balsa.proto.internal.v1.ConnectResponse;
-import dev.balsa.proto.internal.v1.Heartbeats;
-import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
-import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
-import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.runtime.GroupMessage;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving end of a peer connection. Runs on a network thread, so it only decodes and enqueues. Applies
- * backpressure by requesting another frame only after the Raft groups have consumed one.
+ * A connection that a peer has opened. After its first frame it moves to the thread of the event loop that will process
+ * its messages. A data connection also carries the responses to them. Confined to the socket's thread, except where
+ * noted.
  */
-final class InboundConnection implements StreamObserver<ConnectRequest> {
+final class InboundConnection implements PeerSocket.Listener {
     private static final System.Logger LOG = System.getLogger(InboundConnection.class.getName());
 
-    private final ServerCallStreamObserver<ConnectResponse> call;
-    private final ConnectionAcceptor acceptor;
-    private final EntryAssembler largeEntries;
-    private @Nullable PeerIdentity peer;
-    private AtomicLong frames = new AtomicLong();
-    private boolean isClosed;
+    private static final int MIN_WINDOW_BYTES = 64 << 10;
 
-    InboundConnection(ServerCallStreamObserver<ConnectResponse> call, ConnectionAcceptor acceptor) {
-        this.call = call;
+    private final PeerSocket socket;
+    private final ConnectionAcceptor acceptor;
+    private final TransportDependencies dependencies;
+    private final FrameDecoder decoder;
+    private final long acceptedNanos;
+    private boolean hasFirstFrame;
+    private int peerId;
+    private AtomicLong reads = new AtomicLong();
+    private @Nullable FrameReader reader;
+    private volatile @Nullable FrameWriter writer;
+
+    InboundConnection(PeerSocket socket, ConnectionAcceptor acceptor, TransportDependencies dependencies) {
+        this.socket = socket;
         this.acceptor = acceptor;
-        this.largeEntries = new EntryAssembler(acceptor::hasCapacityForLargeEntry);
+        this.dependencies = dependencies;
+        this.decoder = dependencies.newDecoder(/* hasPreface= */ true);
+        this.acceptedNanos = dependencies.clock().nanos();
+    }
+
+    /** Returns null during the handshake. Thread-safe. */
+    @Nullable
+    FrameWriter writer() {
+        return writer;
+    }
+
+    /** Times out a stalled handshake and sends keepalive frames. Call it once per check interval, on one thread. */
+    void maintain() {
+        TransportSettings settings = dependencies.settings();
+        FrameWriter established = writer;
+        if (established != null) {
+            established.keepAlive(settings.keepAliveInterval());
+        } else if (dependencies.clock().nanos() - acceptedNanos
+                > settings.handshakeTimeout().toNanos()) {
+            close(Status.DEADLINE_EXCEEDED.withDescription("the handshake timed out"));
+        }
+    }
+
+    /** Continues after a pause fault. Thread-safe. */
+    void resume() {
+        onThread(socket::resume);
     }
 
     /** Thread-safe. */
-    boolean isReceivingLargeEntry() {
-        return largeEntries.isBusy();
+    void close(Status status) {
+        onThread(() -> reject(status));
     }
 
     @Override
-    public synchronized void onNext(ConnectRequest request) {
-        if (isClosed) {
+    public void onBytes(ByteBuf bytes) {
+        if (dependencies.isPaused().getAsBoolean()) {
             return;
         }
-        PeerIdentity sender = peer;
-        switch (request.getMessageCase()) {
-            case HELLO -> {
-                if (sender == null) {
-                    onHello(request.getHello());
-                } else {
-                    reject(Status.INVALID_ARGUMENT.withDescription("duplicate handshake"));
+        try {
+            if (reader != null) {
+                reads.incrementAndGet();
+                if (reader.read(bytes) != null) {
+                    throw new MalformedFrameException("only the accepting broker gives a reason for closing");
                 }
+            } else if (!hasFirstFrame) {
+                onFirstFrame(decoder.next(bytes));
             }
-            case FRAME -> {
-                if (sender != null) {
-                    onFrame(request.getFrame(), sender);
-                } else {
-                    reject(Status.INVALID_ARGUMENT.withDescription("received a frame before the handshake"));
-                }
+        } catch (MalformedFrameException e) {
+            dependencies.counters().badFrames.increment();
+            if (reader == null) {
+                reject(Status.INVALID_ARGUMENT.withDescription("malformed handshake: " + e.getMessage()));
+                return;
             }
-            case MESSAGE_NOT_SET -> reject(Status.INVALID_ARGUMENT.withDescription("empty peer request"));
+            LOG.log(Level.ERROR, () -> "broker " + peerId + " sent a corrupt frame; closing its connection", e);
+            reject(Status.DATA_LOSS.withDescription("corrupt frame: " + e.getMessage()));
         }
     }
 
     @Override
-    public void onError(Throwable error) {
-        acceptor.onClosed(this);
+    public void onWritable() {
+        FrameWriter established = writer;
+        if (established != null) {
+            established.onWritable();
+        }
     }
 
     @Override
-    public synchronized void onCompleted() {
-        if (!isClosed) {
-            isClosed = true;
-            call.onCompleted();
+    public void onClosed(Status status) {
+        acceptor.onClosed(this, peerId);
+        decoder.close();
+        FrameWriter established = writer;
+        if (established != null) {
+            established.close();
         }
-        acceptor.onClosed(this);
     }
 
-    /** Thread-safe. */
-    synchronized void close(Status status) {
-        if (!isClosed) {
-            isClosed = true;
-            call.onError(status.asRuntimeException());
+    private void onFirstFrame(@Nullable Frame frame) throws MalformedFrameException {
+        hasFirstFrame = frame != null;
+        switch (frame) {
+            case null -> {}
+            case Frame.Hello(PeerHello hello) -> onHello(hello);
+            case Frame.DetourRequest request -> {
+                int loop = request.loop() < 0 ? RaftChannels.CONTROL : localLoop(request.loop());
+                socket.moveTo(dependencies.channels().thread(loop), () -> relay(request, loop));
+            }
+            default -> throw new MalformedFrameException("the first frame is not a handshake");
+        }
+    }
+
+    private void relay(Frame.DetourRequest request, int loop) {
+        if (acceptor.relay(socket, request, loop)) {
+            acceptor.onClosed(this, peerId);
+        } else {
+            reject(Status.UNAVAILABLE.withDescription(
+                    "broker " + dependencies.self().brokerId() + " has no route to " + request.endpoint()));
         }
     }
 
     private void onHello(PeerHello hello) {
-        Status rejection = PeerHandshake.validate(hello, acceptor.self());
+        Status rejection = PeerHandshake.validate(hello, dependencies.self());
         ConnectionType type = ConnectionType.ofCode(hello.getConnectionType());
         if (rejection != null || type == null) {
-            acceptor.counters().rejectedHandshakes.increment();
+            dependencies.counters().rejectedHandshakes.increment();
             reject(rejection == null ? Status.INVALID_ARGUMENT : rejection);
             return;
         }
-        if (!acceptor.admission().admits(hello)) {
+        int loop = type == ConnectionType.DATA ? localLoop(hello.getLoop()) : RaftChannels.CONTROL;
+        socket.moveTo(dependencies.channels().thread(loop), () -> establish(hello, type));
+    }
+
+    private int localLoop(int peerLoop) {
+        return peerLoop % dependencies.channels().loops();
+    }
+
+    private void establish(PeerHello hello, ConnectionType type) {
+        if (!dependencies.admission().admits(hello)) {
             reject(PeerHandshake.NOT_ADMITTED);
             return;
         }
-        PeerIdentity sender = PeerHandshake.identity(hello);
-        peer = sender;
-        frames = acceptor.framesFrom(sender.brokerId());
-        frames.incrementAndGet();
-        call.onNext(ConnectResponse.newBuilder()
-                .setHello(acceptor.admission().stamp(PeerHandshake.hello(acceptor.self(), type)))
-                .build());
-        int requests = type == ConnectionType.DATA
-                ? acceptor.settings().dataRequests()
-                : acceptor.settings().controlRequests();
-        call.request(requests);
-        acceptor.onAccepted(this, sender.brokerId(), type);
-    }
-
-    private void onFrame(PeerFrame frame, PeerIdentity sender) {
-        acceptor.counters().framesReceived.increment();
-        frames.incrementAndGet();
-        List<GroupMessage> messages;
-        try {
-            messages = decode(largeEntries.accept(frame), sender);
-        } catch (MalformedFrameException e) {
-            acceptor.counters().badFrames.increment();
-            LOG.log(
-                    Level.ERROR,
-                    () -> "broker " + sender.brokerId() + " sent a corrupt frame; closing its connection",
-                    e);
-            reject(Status.DATA_LOSS.withDescription("corrupt frame: " + e.getMessage()));
-            return;
-        }
-        for (LeadershipAnnouncement announcement : frame.getAnnouncementsList()) {
-            acceptor.leaderships()
-                    .announce(
-                            new RaftGroupId(announcement.getGroupId()),
-                            new Leadership(
-                                    announcement.getTerm(),
-                                    sender.brokerId(),
-                                    announcement.getOutOfSyncList(),
-                                    ElectionCauses.decode(announcement.getCause()),
-                                    announcement.getEnded()));
-        }
-        if (messages.isEmpty()) {
-            call.request(1);
-        } else {
-            acceptor.listener().onMessages(messages, () -> call.request(1));
-        }
-    }
-
-    private List<GroupMessage> decode(PeerFrame frame, PeerIdentity sender) throws MalformedFrameException {
-        for (LeadershipAnnouncement announcement : frame.getAnnouncementsList()) {
-            if (announcement.getGroupId() < 0 || announcement.getTerm() < 1) {
-                throw new MalformedFrameException("invalid leadership announcement for group "
-                        + announcement.getGroupId() + " in term " + announcement.getTerm());
-            }
-        }
-        List<GroupMessage> messages = new ArrayList<>(frame.getMessagesCount());
-        int selfId = acceptor.self().brokerId();
-        for (Heartbeats heartbeats : frame.getHeartbeatsList()) {
-            HeartbeatMapper.fromWire(heartbeats, sender.replica(), selfId, messages);
-        }
-        for (dev.balsa.proto.internal.v1.GroupMessage wire : frame.getMessagesList()) {
-            messages.add(MessageMapper.fromWire(wire, sender.replica(), selfId));
-        }
-        int sent = messages.size();
-        // Drop messages addressed to this broker's previous incarnation, from before a disk replacement.
-        messages.removeIf(message -> !message.isFor(acceptor.self().replica()));
-        acceptor.counters().droppedWrongIncarnation.add(sent - messages.size());
-        return messages;
+        TransportSettings settings = dependencies.settings();
+        PeerIdentity peer = PeerHandshake.identity(hello);
+        int loops = dependencies.channels().loops();
+        int peerLoops = hello.getLoopCount();
+        peerId = peer.brokerId();
+        reads = acceptor.readsFrom(peerId);
+        reads.incrementAndGet();
+        decoder.establish(peer.replica());
+        // A peer with more event loops than this broker must not take more of its memory.
+        long windowBytes = type == ConnectionType.DATA && peerLoops > loops
+                ? Math.max(MIN_WINDOW_BYTES, (long) settings.receiveWindowBytes() * loops / peerLoops)
+                : settings.receiveWindowBytes();
+        reader = new FrameReader(socket, decoder, windowBytes, dependencies, acceptor.listener());
+        writer = new FrameWriter(
+                socket,
+                type,
+                peer,
+                acceptor.responseCapacity(peerId),
+                new SharedPayloads(dependencies.counters()),
+                dependencies,
+                () -> {});
+        acceptor.onAccepted(this, hello, type);
+        PeerHello response = PeerHandshake.hello(dependencies.self(), type, hello.getLoop(), loops);
+        FrameCodec.write(socket, new Frame.Hello(dependencies.admission().stamp(response)));
+        socket.flush();
+        socket.resume();
     }
 
     private void reject(Status status) {
-        isClosed = true;
-        call.onError(status.asRuntimeException());
-        acceptor.onClosed(this);
+        FrameWriter established = writer;
+        if (established != null) {
+            established.drain();
+        }
+        FrameCodec.reject(socket, status);
+        onClosed(status);
+    }
+
+    /** Follows the socket if it moves before the task runs. */
+    private void onThread(Runnable task) {
+        PeerThread thread = socket.thread();
+        thread.execute(() -> {
+            if (thread.equals(socket.thread())) {
+                task.run();
+            } else {
+                onThread(task);
+            }
+        });
     }
 }

@@ -1,27 +1,22 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
-import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.PeerListener;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.lang.System.Logger.Level;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An outbound connection to one peer. Reconnects indefinitely and drops messages while disconnected. Thread-safe: all
- * state changes run in a {@link SerialExecutor}.
+ * state changes run on the thread of its event loop.
  */
-final class OutboundConnection implements PeerStream.Listener {
+final class OutboundConnection implements PeerSocket.Listener {
     private static final System.Logger LOG = System.getLogger(OutboundConnection.class.getName());
 
     private static final long FIRST_WARNING_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -29,6 +24,9 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Receives connection events, on any thread. */
     interface Listener {
+        /** Called before the connection carries any message. */
+        void onHandshake(PeerHello peer);
+
         void onConnected(OutboundConnection connection);
 
         /** @param wasUp whether the connection was established, so that messages may have been lost */
@@ -44,44 +42,51 @@ final class OutboundConnection implements PeerStream.Listener {
         CLOSED
     }
 
+    /** The two halves of an established connection. */
+    private record Established(FrameWriter writer, FrameReader reader, IdleTimer silence) {}
+
     private final int peerId;
+    private final int loop;
     private final ConnectionType type;
+    private final PeerThread thread;
+    private final QueueCapacity capacity;
     private final TransportDependencies dependencies;
+    private final PeerListener receiver;
     private final Listener listener;
     private final Backoff backoff;
-    private final FrameQueue queue;
-    private final SerialExecutor tasks = new SerialExecutor(OutboundConnection::onTaskFailed);
 
-    private State state = State.WAITING;
+    private volatile State state = State.WAITING;
     private int retries;
     private @Nullable Endpoint address;
-    private @Nullable PeerStream stream;
+    private @Nullable RoutedSocket routed;
+    private @Nullable FrameDecoder decoder;
     private long attempt;
     private boolean isPeerSeen;
-    private boolean isHelloSent;
     private long connectingSinceNanos;
-    private long lastSentNanos;
     private long nextWarningNanos;
     private @Nullable String lastRejection;
-    private volatile boolean isUp;
-    private volatile int peerMaxBatchBytes;
+    private volatile @Nullable Established established;
 
-    OutboundConnection(int peerId, ConnectionType type, TransportDependencies dependencies, Listener listener) {
+    /** @param loop the event loop whose data it carries, or {@link RaftChannels#CONTROL} */
+    OutboundConnection(
+            int peerId,
+            int loop,
+            QueueCapacity capacity,
+            TransportDependencies dependencies,
+            PeerListener receiver,
+            Listener listener) {
         TransportSettings settings = dependencies.settings();
         this.peerId = peerId;
-        this.type = type;
+        this.loop = loop;
+        this.type = loop == RaftChannels.CONTROL ? ConnectionType.CONTROL : ConnectionType.DATA;
+        this.thread = dependencies.channels().thread(loop);
+        this.capacity = capacity;
         this.dependencies = dependencies;
+        this.receiver = receiver;
         this.listener = listener;
         this.nextWarningNanos = dependencies.clock().nanos() + FIRST_WARNING_NANOS;
         this.backoff = new Backoff(
                 settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), dependencies.random());
-        int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
-        this.queue = new FrameQueue(
-                settings,
-                dependencies.leaderships(),
-                dependencies.self().brokerId(),
-                maxBytes,
-                dependencies.largeEntries());
     }
 
     ConnectionType type() {
@@ -89,62 +94,19 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     boolean isUp() {
-        return isUp;
+        return established != null;
     }
 
-    /** The limit in the peer's last handshake, or 0. */
-    int peerMaxBatchBytes() {
-        return peerMaxBatchBytes;
-    }
-
-    void send(List<GroupMessage> messages) {
-        if (!isUp) {
-            recordDrop(messages.size(), dependencies.counters().droppedNotConnected);
-            return;
-        }
-        long bytes = 0;
-        Entry large = null;
-        for (GroupMessage message : messages) {
-            bytes += FrameQueue.chargedBytes(message);
-            if (large == null) {
-                large = FrameQueue.largeEntry(message);
-            }
-        }
-        if ((large != null || bytes > dependencies.settings().dataQueueBytes()) && messages.size() > 1) {
-            // Together they might never fit, and Raft would send them together again.
-            messages.forEach(message -> send(List.of(message)));
-            return;
-        }
-        if (!(large == null ? queue.tryReserve(bytes) : queue.tryReserve(bytes, large))) {
-            recordDrop(messages.size(), dependencies.counters().droppedQueueFull);
-            return;
-        }
-        tasks.execute(() -> {
-            queue.add(messages);
-            if (state == State.UP) {
-                drainQueue();
-            } else {
-                dropQueue();
-            }
-        });
-    }
-
-    /**
-     * Announces that this broker leads the Raft groups. Skipped while disconnected, since each new connection sends all
-     * announcements.
-     */
-    void announce(Collection<RaftGroupId> groups) {
-        tasks.execute(() -> {
-            if (state == State.UP) {
-                queue.announce(groups);
-                drainQueue();
-            }
-        });
+    /** Returns null while disconnected. */
+    @Nullable
+    FrameWriter writer() {
+        Established current = established;
+        return current == null ? null : current.writer();
     }
 
     /** Connects to this address from now on; null if the broker has none. */
     void useAddress(@Nullable Endpoint current) {
-        tasks.execute(() -> {
+        thread.execute(() -> {
             if (state == State.CLOSED || Objects.equals(address, current)) {
                 return;
             }
@@ -156,19 +118,22 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Drops an established connection, so that the handshake is repeated. */
     void reconnect() {
-        tasks.execute(() -> {
+        thread.execute(() -> {
             if (state == State.UP) {
                 onFailure(PeerHandshake.NOT_ADMITTED);
             }
         });
     }
 
-    /** Skips the reconnect backoff, because the peer is known to be alive. */
+    /** Skips the reconnect backoff, because the peer is known to be alive or has a new route. */
     void retryNow() {
-        tasks.execute(() -> {
+        thread.execute(() -> {
             if (state == State.WAITING) {
                 retries = 0;
                 connect();
+            } else if (routed != null && routed.isOutdated(dependencies.routes())) {
+                retries = 0;
+                closeAndRetry("the route has changed", DisconnectReason.OTHER);
             } else {
                 // The attempt in flight may still target the peer's previous process.
                 isPeerSeen = state == State.CONNECTING;
@@ -176,83 +141,108 @@ final class OutboundConnection implements PeerStream.Listener {
         });
     }
 
-    /** Times out stalled handshakes and sends keepalive frames. Call it periodically. */
+    /**
+     * Times out a stalled handshake or a silent peer, and sends keepalive frames. Call it once per check interval, on
+     * one thread. It wakes the connection's thread only if there is something to do.
+     */
     void maintain() {
-        tasks.execute(() -> {
-            long now = dependencies.clock().nanos();
-            if (state == State.CONNECTING
-                    && now - connectingSinceNanos
-                            > dependencies.settings().handshakeTimeout().toNanos()) {
-                closeAndRetry("the handshake timed out", DisconnectReason.OTHER);
-            } else if (state == State.UP
-                    && type == ConnectionType.CONTROL
-                    && now - lastSentNanos
-                            > dependencies.settings().idlePingInterval().toNanos()
-                    && isWritable()) {
-                transmit(PeerFrame.newBuilder().setAlive(true).build());
+        TransportSettings settings = dependencies.settings();
+        Established current = established;
+        if (current == null) {
+            if (state == State.CONNECTING) {
+                thread.execute(this::checkHandshake);
+            }
+            return;
+        }
+        if (type == ConnectionType.CONTROL) {
+            current.writer().keepAlive(settings.idlePingInterval());
+        }
+        if (current.reader().isWaiting() || dependencies.isPaused().getAsBoolean()) {
+            current.silence().onUse();
+        }
+        if (current.silence().check(settings.silenceTimeout())) {
+            thread.execute(() -> {
+                if (current.equals(established)) {
+                    closeAndRetry("the peer is silent", DisconnectReason.OTHER);
+                }
+            });
+        }
+    }
+
+    /** Continues after a pause fault. */
+    void resume() {
+        thread.execute(() -> {
+            if (routed != null) {
+                routed.socket().resume();
             }
         });
     }
 
     void close() {
-        tasks.execute(() -> {
-            isUp = false;
+        thread.execute(() -> {
+            // The last messages hand over leaderships.
+            FrameWriter writer = writer();
+            if (writer != null) {
+                writer.drain();
+            }
             state = State.CLOSED;
-            disconnect("the broker is shutting down");
-            queue.clear();
+            disconnect();
         });
     }
 
-    // Stream callbacks
+    // Events of the current socket
 
     @Override
-    public void onHello(PeerStream from, PeerHello hello) {
-        tasks.execute(() -> {
-            if (from != stream || state != State.CONNECTING) {
+    public void onOpened() {
+        // Stamped only now: the peer rejects journal positions that a probe has overtaken while this connected.
+        PeerHello hello = PeerHandshake.hello(
+                dependencies.self(),
+                type,
+                Math.max(0, loop),
+                dependencies.channels().loops());
+        FrameCodec.write(socket(), new Frame.Hello(dependencies.admission().stamp(hello)));
+        socket().flush();
+    }
+
+    @Override
+    public void onBytes(ByteBuf bytes) {
+        try {
+            if (state == State.CONNECTING) {
+                onFirstFrame(Objects.requireNonNull(decoder).next(bytes));
+            }
+            Established current = established;
+            if (current != null && !dependencies.isPaused().getAsBoolean()) {
+                current.silence().onUse();
+                Status closing = current.reader().read(bytes);
+                if (closing != null) {
+                    onFailure(closing);
+                }
+            }
+        } catch (MalformedFrameException e) {
+            if (state != State.UP) {
+                onFailure(PeerHandshake.OTHER_PROTOCOL);
                 return;
             }
-            Status rejection = PeerHandshake.validate(hello, dependencies.self(), peerId);
-            if (rejection != null) {
-                onFailure(rejection);
-            } else if (dependencies.admission().admits(hello)) {
-                peerMaxBatchBytes = hello.getMaxBatchBytes();
-                onEstablished();
-            } else {
-                onFailure(PeerHandshake.NOT_ADMITTED);
-            }
-        });
-    }
-
-    @Override
-    public void onWritable(PeerStream from) {
-        tasks.execute(() -> {
-            if (from == stream && state == State.UP) {
-                drainQueue();
-            } else if (from == stream && !isHelloSent) {
-                // Stamped only now: the peer rejects journal positions that a probe has overtaken while this connected.
-                isHelloSent = true;
-                from.send(dependencies.admission().stamp(PeerHandshake.hello(dependencies.self(), type)));
-            }
-        });
-    }
-
-    @Override
-    public void onClosed(PeerStream from, Status status) {
-        tasks.execute(() -> {
-            if (from == stream) {
-                onFailure(status);
-            }
-        });
-    }
-
-    // Called only from serial tasks
-
-    private static void onTaskFailed(Throwable thrown) {
-        if (thrown instanceof Error error) {
-            throw error;
+            dependencies.counters().badFrames.increment();
+            LOG.log(Level.ERROR, () -> "broker " + peerId + " sent a corrupt frame; closing its connection", e);
+            onFailure(Status.DATA_LOSS.withDescription("corrupt frame: " + e.getMessage()));
         }
-        LOG.log(Level.ERROR, "A peer connection task failed", thrown);
     }
+
+    @Override
+    public void onWritable() {
+        FrameWriter writer = writer();
+        if (writer != null) {
+            writer.onWritable();
+        }
+    }
+
+    @Override
+    public void onClosed(Status status) {
+        onFailure(status);
+    }
+
+    // Called only on the connection's thread
 
     private void connect() {
         Endpoint target = address;
@@ -262,47 +252,72 @@ final class OutboundConnection implements PeerStream.Listener {
         attempt++;
         state = State.CONNECTING;
         connectingSinceNanos = dependencies.clock().nanos();
-        RaftChannels channels = dependencies.channels();
-        PeerStream opened = new PeerStream(
-                type == ConnectionType.DATA ? channels.openForData(target) : channels.open(target), this);
-        stream = opened;
-        isHelloSent = false;
-        opened.open();
+        decoder = dependencies.newDecoder(/* hasPreface= */ false);
+        routed = RoutedSocket.open(dependencies, target.toString(), loop, List.of(), this);
     }
 
-    private void onEstablished() {
+    private void checkHandshake() {
+        long elapsedNanos = dependencies.clock().nanos() - connectingSinceNanos;
+        if (state == State.CONNECTING
+                && elapsedNanos > dependencies.settings().handshakeTimeout().toNanos()) {
+            closeAndRetry("the handshake timed out", DisconnectReason.OTHER);
+        }
+    }
+
+    private void onFirstFrame(@Nullable Frame frame) throws MalformedFrameException {
+        switch (frame) {
+            case null -> {}
+            case Frame.Close(Status status) -> onFailure(status);
+            case Frame.Hello(PeerHello hello) -> {
+                Status rejection = PeerHandshake.validate(hello, dependencies.self(), peerId);
+                if (rejection != null) {
+                    onFailure(rejection);
+                } else if (dependencies.admission().admits(hello)) {
+                    onEstablished(hello);
+                } else {
+                    onFailure(PeerHandshake.NOT_ADMITTED);
+                }
+            }
+            default -> throw new MalformedFrameException("the first frame is not a handshake");
+        }
+    }
+
+    private void onEstablished(PeerHello hello) {
+        TransportSettings settings = dependencies.settings();
+        PeerIdentity peer = PeerHandshake.identity(hello);
+        FrameDecoder frames = Objects.requireNonNull(decoder);
+        frames.establish(peer.replica());
+        listener.onHandshake(hello);
+        FrameWriter writer = new FrameWriter(
+                socket(),
+                type,
+                peer,
+                capacity,
+                dependencies.payloadsOf(loop),
+                dependencies,
+                () -> listener.onMessagesDropped(this));
+        established = new Established(
+                writer,
+                new FrameReader(socket(), frames, settings.receiveWindowBytes(), dependencies, receiver),
+                new IdleTimer(settings.checkInterval()));
         state = State.UP;
-        isUp = true;
         isPeerSeen = false;
         retries = 0;
         lastRejection = null;
-        lastSentNanos = dependencies.clock().nanos();
-        LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
+        LOG.log(Level.INFO, () -> "The " + name() + " at " + address + " is up");
         if (type == ConnectionType.CONTROL) {
-            queue.announce(dependencies.leaderships().ownLeaderships().keySet());
+            writer.announce(dependencies.leaderships().ownLeaderships().keySet());
         }
         listener.onConnected(this);
-        drainQueue();
     }
 
-    private void drainQueue() {
-        while (!queue.isEmpty() && isWritable()) {
-            transmit(queue.next());
-        }
+    private PeerSocket socket() {
+        return Objects.requireNonNull(routed).socket();
     }
 
-    private boolean isWritable() {
-        PeerStream current = stream;
-        return current != null && current.isReady();
-    }
-
-    private void transmit(PeerFrame frame) {
-        PeerStream current = stream;
-        if (current != null) {
-            current.send(frame);
-            lastSentNanos = dependencies.clock().nanos();
-            dependencies.counters().framesSent.increment();
-        }
+    private String name() {
+        boolean isOneOfSeveral = type == ConnectionType.DATA && dependencies.channels().loops() > 1;
+        return type + " connection" + (isOneOfSeveral ? " of event loop " + loop : "") + " to broker " + peerId;
     }
 
     private void onFailure(Status status) {
@@ -310,7 +325,7 @@ final class OutboundConnection implements PeerStream.Listener {
         String description = Objects.requireNonNullElse(
                 PeerTlsErrors.describe(status), status.getCode() + ": " + status.getDescription());
         boolean needsOperator = cause == DisconnectReason.REJECTED || PeerTlsErrors.describe(status) != null;
-        if (needsOperator && !description.equals(lastRejection)) {
+        if (needsOperator && type == ConnectionType.CONTROL && !description.equals(lastRejection)) {
             lastRejection = description;
             LOG.log(Level.WARNING, () -> "broker " + peerId + " at " + address + " cannot be a peer: " + description);
         }
@@ -323,14 +338,12 @@ final class OutboundConnection implements PeerStream.Listener {
     private void closeAndRetry(String reason, DisconnectReason cause) {
         boolean wasUp = state == State.UP;
         boolean wasTried = state != State.WAITING;
-        isUp = false;
         state = State.WAITING;
-        disconnect(reason);
-        dropQueue();
+        disconnect();
         if (wasUp) {
             dependencies.counters().connectionsLost.increment();
             nextWarningNanos = dependencies.clock().nanos() + FIRST_WARNING_NANOS;
-            LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " was lost: " + reason);
+            LOG.log(Level.INFO, () -> "The " + name() + " was lost: " + reason);
         }
         if (wasTried) {
             warnUnreachable(cause == DisconnectReason.REFUSED ? "connection refused" : reason);
@@ -356,37 +369,32 @@ final class OutboundConnection implements PeerStream.Listener {
             retries = 0;
         }
         long pauseNanos = backoff.equalJitterNanos(retries++);
-        if (pauseNanos == 0) {
-            connect();
-            return;
-        }
         long scheduledAfter = attempt;
-        dependencies.schedule(
-                pauseNanos,
-                () -> tasks.execute(() -> {
-                    if (state == State.WAITING && attempt == scheduledAfter) {
-                        connect();
-                    }
-                }));
-    }
-
-    private void disconnect(String reason) {
-        PeerStream current = stream;
-        stream = null;
-        if (current != null) {
-            current.close(reason);
+        Runnable retry = () -> thread.execute(() -> {
+            if (state == State.WAITING && attempt == scheduledAfter) {
+                connect();
+            }
+        });
+        if (pauseNanos == 0) {
+            retry.run();
+        } else {
+            dependencies.schedule(pauseNanos, retry);
         }
     }
 
-    private void dropQueue() {
-        int count = queue.clear();
-        if (count > 0) {
-            recordDrop(count, dependencies.counters().droppedNotConnected);
+    private void disconnect() {
+        FrameWriter writer = writer();
+        established = null;
+        if (routed != null) {
+            routed.socket().close();
+            routed = null;
         }
-    }
-
-    private void recordDrop(int count, LongAdder counter) {
-        counter.add(count);
-        listener.onMessagesDropped(this);
+        if (decoder != null) {
+            decoder.close();
+            decoder = null;
+        }
+        if (writer != null) {
+            writer.close();
+        }
     }
 }

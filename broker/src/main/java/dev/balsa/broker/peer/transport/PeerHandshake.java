@@ -11,14 +11,22 @@ final class PeerHandshake {
     static final Status NOT_ADMITTED =
             Status.UNAVAILABLE.withDescription("the lineage of the data directory has not been verified");
 
+    static final Status OTHER_PROTOCOL = Status.FAILED_PRECONDITION.withDescription(
+            "it does not speak peer protocol versions " + ProtocolVersions.SUPPORTED
+                    + ": run the same version on both brokers, and check that this is its peer listener");
+
+    private static final int MAX_LOOPS = 1_024;
+
     private PeerHandshake() {}
 
-    static PeerHello hello(PeerIdentity self, ConnectionType type) {
+    static PeerHello hello(PeerIdentity self, ConnectionType type, int loop, int loopCount) {
         return PeerHello.newBuilder()
                 .setClusterId(self.clusterId())
                 .setBrokerId(self.brokerId())
                 .setIncarnation(Ids.toMessage(self.incarnation()))
                 .setConnectionType(type.code())
+                .setLoop(loop)
+                .setLoopCount(loopCount)
                 .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
                 .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                 .build();
@@ -41,6 +49,10 @@ final class PeerHandshake {
         if (ConnectionType.ofCode(hello.getConnectionType()) == null) {
             return Status.FAILED_PRECONDITION.withDescription("connection type " + hello.getConnectionType()
                     + " is unknown: the brokers run incompatible versions");
+        }
+        if (hello.getLoop() < 0 || hello.getLoop() >= hello.getLoopCount() || hello.getLoopCount() > MAX_LOOPS) {
+            return Status.FAILED_PRECONDITION.withDescription("event loop " + hello.getLoop() + " of "
+                    + hello.getLoopCount() + " is invalid: set raft.loops to at most 64");
         }
         return null;
     }

@@ -3,13 +3,16 @@ package dev.balsa.broker.peer.transport;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerListener;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,7 +22,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Owns both outbound connections to one peer and distinguishes a crashed peer from an unreachable one. */
+/**
+ * Owns the outbound connections to one peer, chooses the connection for each message, and distinguishes a crashed peer
+ * from an unreachable one.
+ */
 final class PeerLink implements OutboundConnection.Listener {
     private static final System.Logger LOG = System.getLogger(PeerLink.class.getName());
     /** A replica takes entries up to this multiple of its batch limit, since it needs fewer copies than a leader. */
@@ -42,53 +48,89 @@ final class PeerLink implements OutboundConnection.Listener {
     private final TransportDependencies dependencies;
     private final PeerListener listener;
     private final OutboundConnection control;
-    private final OutboundConnection data;
+    private final List<OutboundConnection> data = new ArrayList<>();
+    private final List<OutboundConnection> all = new ArrayList<>();
+    private final ConnectionAcceptor inbound;
+    private volatile int maxBatchBytes;
     private final AtomicInteger crashReportsLeft = new AtomicInteger(CRASH_REPORTS);
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
     /** The Raft groups whose next entry exceeds the peer's memory, and since when. */
     private final Map<RaftGroupId, Long> withheld = new ConcurrentHashMap<>();
 
-    PeerLink(int peerId, TransportDependencies dependencies, PeerListener listener) {
+    PeerLink(int peerId, TransportDependencies dependencies, ConnectionAcceptor inbound) {
+        TransportSettings settings = dependencies.settings();
         this.peerId = peerId;
         this.dependencies = dependencies;
-        this.listener = listener;
+        this.inbound = inbound;
+        this.listener = inbound.listener();
         this.lastReportNanos = new AtomicLong(dependencies.clock().nanos() - REPORT_PAUSE_DOWN_NANOS);
-        this.control = new OutboundConnection(peerId, ConnectionType.CONTROL, dependencies, this);
-        this.data = new OutboundConnection(peerId, ConnectionType.DATA, dependencies, this);
+        var controlCapacity = new QueueCapacity(settings.controlQueueBytes(), dependencies.largeEntries());
+        var dataCapacity = new QueueCapacity(settings.dataQueueBytes(), dependencies.largeEntries());
+        control = new OutboundConnection(peerId, RaftChannels.CONTROL, controlCapacity, dependencies, listener, this);
+        for (int loop = 0; loop < dependencies.channels().loops(); loop++) {
+            data.add(new OutboundConnection(peerId, loop, dataCapacity, dependencies, listener, this));
+        }
+        all.add(control);
+        all.addAll(data);
     }
 
     boolean isUp() {
-        return control.isUp() && data.isUp();
+        return control.isUp() && isDataUp();
+    }
+
+    private boolean isDataUp() {
+        return data.stream().allMatch(OutboundConnection::isUp);
     }
 
     void useAddress(@Nullable Endpoint address) {
-        control.useAddress(address);
-        data.useAddress(address);
+        all.forEach(connection -> connection.useAddress(address));
     }
 
     void send(List<GroupMessage> messages) {
-        List<GroupMessage> forControl = new ArrayList<>(messages.size());
-        List<GroupMessage> forData = new ArrayList<>();
+        Map<FrameWriter, List<GroupMessage>> batches = new LinkedHashMap<>();
+        boolean hasDroppedData = false;
         for (GroupMessage message : messages) {
-            if (MessageMapper.maxEncodedBytes(message.message())
+            if (MessageCodec.maxEncodedBytes(message.message())
                     > dependencies.settings().messageMaxBytes()) {
                 dependencies.counters().droppedTooLarge.increment();
-                onMessagesDropped(data);
+                hasDroppedData = true;
             } else if (!withholds(message)) {
-                (ConnectionType.of(message.message()) == ConnectionType.DATA ? forData : forControl).add(message);
+                FrameWriter writer = connectionFor(message);
+                if (writer == null) {
+                    dependencies.counters().droppedNotConnected.increment();
+                    hasDroppedData |= message.message().isData();
+                } else {
+                    batches.computeIfAbsent(writer, _ -> new ArrayList<>()).add(message);
+                }
             }
         }
-        if (!forControl.isEmpty()) {
-            control.send(forControl);
-        }
-        if (!forData.isEmpty()) {
-            data.send(forData);
+        batches.forEach(FrameWriter::send);
+        if (hasDroppedData) {
+            onDataDropped();
         }
     }
 
+    /**
+     * A response to data returns on the peer's data connection, where it carries TCP's acknowledgement and reaches the
+     * leader's event loop directly. It waits behind no data there, since the entries flow the other way.
+     */
+    private @Nullable FrameWriter connectionFor(GroupMessage message) {
+        return switch (message.message()) {
+            case RaftMessage any
+            when any.isData() ->
+                data.get(MultiRaftHost.loopNumber(message.group(), data.size())).writer();
+            case RaftMessage.AppendAccepted _, RaftMessage.AppendRejected _, RaftMessage.SnapshotProgress _ -> {
+                FrameWriter origin = inbound.dataConnection(peerId, message.group());
+                yield origin == null ? control.writer() : origin;
+            }
+            default -> control.writer();
+        };
+    }
+
+    /** The limit in the peer's last handshake, or 0. */
     int maxBatchBytes() {
-        return data.peerMaxBatchBytes();
+        return maxBatchBytes;
     }
 
     /**
@@ -96,7 +138,7 @@ final class PeerLink implements OutboundConnection.Listener {
      * The Raft group's probes are withheld too, since each would make the leader read the entry again.
      */
     private boolean withholds(GroupMessage message) {
-        Entry large = FrameQueue.largeEntry(message);
+        Entry large = QueueCapacity.largeEntry(message);
         if (large != null
                 && maxBatchBytes() > 0
                 && large.sizeBytes() - EntryFrame.HEADER_BYTES > CATCH_UP_FACTOR * maxBatchBytes()) {
@@ -116,30 +158,39 @@ final class PeerLink implements OutboundConnection.Listener {
         isDropUnreported.set(true);
     }
 
+    /** Skipped while disconnected, since each new connection sends all announcements. */
     void announce(Collection<RaftGroupId> groups) {
-        control.announce(groups);
+        FrameWriter writer = control.writer();
+        if (writer != null) {
+            writer.announce(groups);
+        }
     }
 
     void retryNow() {
-        control.retryNow();
-        data.retryNow();
+        all.forEach(OutboundConnection::retryNow);
     }
 
     void reconnect() {
-        control.reconnect();
-        data.reconnect();
+        all.forEach(OutboundConnection::reconnect);
+    }
+
+    void resume() {
+        all.forEach(OutboundConnection::resume);
     }
 
     void maintain() {
-        control.maintain();
-        data.maintain();
+        all.forEach(OutboundConnection::maintain);
         withheld.values().removeIf(sinceNanos -> dependencies.clock().nanos() - sinceNanos > WITHHOLD_NANOS);
         reportDrops(false);
     }
 
     void close() {
-        control.close();
-        data.close();
+        all.forEach(OutboundConnection::close);
+    }
+
+    @Override
+    public void onHandshake(PeerHello peer) {
+        maxBatchBytes = peer.getMaxBatchBytes();
     }
 
     @Override
@@ -175,15 +226,19 @@ final class PeerLink implements OutboundConnection.Listener {
     public void onMessagesDropped(OutboundConnection connection) {
         // Only data messages occupy an in-flight window; control messages are resent anyway.
         if (connection.type() == ConnectionType.DATA) {
-            isDropUnreported.set(true);
-            reportDrops(false);
+            onDataDropped();
         }
+    }
+
+    private void onDataDropped() {
+        isDropUnreported.set(true);
+        reportDrops(false);
     }
 
     private void reportDrops(boolean isUrgent) {
         long now = dependencies.clock().nanos();
         long last = lastReportNanos.get();
-        long pause = data.isUp() ? REPORT_PAUSE_UP_NANOS : REPORT_PAUSE_DOWN_NANOS;
+        long pause = isDataUp() ? REPORT_PAUSE_UP_NANOS : REPORT_PAUSE_DOWN_NANOS;
         boolean isDue = isUrgent || now - last >= pause;
         if (isDue && isDropUnreported.get() && lastReportNanos.compareAndSet(last, now)) {
             isDropUnreported.set(false);

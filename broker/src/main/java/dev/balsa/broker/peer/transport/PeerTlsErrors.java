@@ -6,7 +6,7 @@ import dev.balsa.common.tls.HandshakeErrors;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Explains a probe or Raft stream to another broker that has failed because of TLS. */
+/** Explains a probe or Raft connection to another broker that has failed because of TLS. */
 public final class PeerTlsErrors {
     private PeerTlsErrors() {}
 

@@ -6,7 +6,7 @@ import java.util.OptionalInt;
 
 /** The peer protocol versions that a broker supports, both bounds inclusive. */
 public record ProtocolVersions(int min, int max) {
-    public static final ProtocolVersions SUPPORTED = new ProtocolVersions(11, 11);
+    public static final ProtocolVersions SUPPORTED = new ProtocolVersions(12, 12);
 
     static ProtocolVersions of(PeerHello hello) {
         return new ProtocolVersions(hello.getProtocolVersion(), hello.getMaxProtocolVersion());

@@ -1,34 +1,22 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.peer.CallChannels;
-import dev.balsa.broker.peer.PeerRoutes;
-import dev.balsa.broker.peer.Traffic;
 import dev.balsa.common.net.Endpoint;
-import io.grpc.ManagedChannel;
 
-/** Opens gRPC channels for Raft traffic. The caller handles all reconnects and retries. */
-public interface RaftChannels {
-    ManagedChannel open(Endpoint address);
+/** Provides the threads and the outbound sockets of Raft connections. The caller handles all reconnects. */
+public interface RaftChannels extends AutoCloseable {
+    /** Stands for the thread of the control connections, where the number of an event loop is expected. */
+    int CONTROL = -1;
 
-    /** Opens a channel for entries, which stays open while its pings wait behind them. */
-    default ManagedChannel openForData(Endpoint address) {
-        return open(address);
-    }
+    /** The number of Raft event loops. */
+    int loops();
 
-    /** Returns a factory whose channels take the current detours. */
-    default RaftChannels following(PeerRoutes routes) {
-        CallChannels control = routes.follow(Traffic.RAFT_CONTROL, endpoint -> open(Endpoint.parse(endpoint)));
-        CallChannels data = routes.follow(Traffic.RAFT_DATA, endpoint -> openForData(Endpoint.parse(endpoint)));
-        return new RaftChannels() {
-            @Override
-            public ManagedChannel open(Endpoint address) {
-                return control.open(address.toString());
-            }
+    /** @param loop below {@link #loops}, or {@link #CONTROL} */
+    PeerThread thread(int loop);
 
-            @Override
-            public ManagedChannel openForData(Endpoint address) {
-                return data.open(address.toString());
-            }
-        };
-    }
+    /** Starts to connect. Call it on the loop's thread, which reports the outcome in a later task. */
+    PeerSocket open(Endpoint address, int loop);
+
+    /** Stops the threads. Call it after closing the Raft host and the transport. */
+    @Override
+    void close();
 }

@@ -68,10 +68,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +93,9 @@ class ReplicaLifecycleTest {
     private final MemoryStateStore memory = new MemoryStateStore();
     private StoredImage images = TestState.image(memory, SELF);
     private final ConcurrentLinkedQueue<Runnable> work = new ConcurrentLinkedQueue<>();
+    @AutoClose("shutdownNow")
+    private final ScheduledExecutorService loopThread = Executors.newSingleThreadScheduledExecutor();
+
     private final List<String> fatal = new ArrayList<>();
     private MetadataImage image = MetadataImage.EMPTY;
     private boolean caughtUp = true;
@@ -108,7 +114,7 @@ class ReplicaLifecycleTest {
                     new NioFileIo(),
                     List.of(directory),
                     new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)));
-            host = MultiRaftHost.threaded(
+            host = MultiRaftHost.sharing(List.of(loopThread),
                     HostSettings.DEFAULT,
                     new HostDependencies(
                             logs,

@@ -2,120 +2,136 @@ package dev.balsa.broker.peer.transport;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-import dev.balsa.broker.metadata.Ids;
-import dev.balsa.proto.internal.v1.AppendRequest;
-import dev.balsa.proto.internal.v1.ConnectRequest;
-import dev.balsa.proto.internal.v1.ConnectResponse;
-import dev.balsa.proto.internal.v1.EntryPart;
-import dev.balsa.proto.internal.v1.GroupMessage;
-import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
-import dev.balsa.proto.internal.v1.PeerFrame;
+import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.proto.internal.v1.PeerHello;
-import dev.balsa.proto.internal.v1.PeerServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
-import io.grpc.ManagedChannel;
+import dev.balsa.raft.message.RaftMessage;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.testing.Copy;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Handshakes and protocol violations on inbound peer connections. */
 @Timeout(120)
 class ConnectionAcceptorTest {
     private static final PeerIdentity PEER = new PeerIdentity(TestBroker.CLUSTER, 2, new UUID(2, 2));
+    private static final PeerHello CONTROL = PeerHandshake.hello(PEER, ConnectionType.CONTROL, 0, 1);
 
-    private final TestBroker broker = new TestBroker(1, 0);
-    private final CompletableFuture<Status> ended = new CompletableFuture<>();
-    private final CompletableFuture<PeerHello> helloResponse = new CompletableFuture<>();
-    private final ManagedChannel channel = channel();
-    private final StreamObserver<ConnectRequest> stream = openStream();
+    private final List<Socket> sockets = new ArrayList<>();
+    private TestBroker broker = new TestBroker(1, 0);
 
-    private ManagedChannel channel() {
-        return NettyChannelBuilder.forAddress("127.0.0.1", broker.port())
-                .usePlaintext()
-                .directExecutor()
-                .build();
-    }
+    /** The connecting end, on a blocking socket. */
+    private final class Peer {
+        final Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+        final FrameDecoder decoder = new FrameDecoder(PEER.replica(), 1 << 20, new Semaphore(0), false);
 
-    private StreamObserver<ConnectRequest> openStream() {
-        return PeerServiceGrpc.newStub(channel).connect(new StreamObserver<>() {
-            @Override
-            public void onNext(ConnectResponse response) {
-                helloResponse.complete(response.getHello());
+        Peer(byte[] first) throws IOException {
+            sockets.add(socket);
+            write(first);
+        }
+
+        Peer(Frame first) throws IOException {
+            this(FrameDecoderTest.withPreface(MemorySocket.encode(first)));
+        }
+
+        void write(byte[] bytes) throws IOException {
+            socket.getOutputStream().write(bytes);
+        }
+
+        Frame read() throws Exception {
+            Frame frame = null;
+            while (frame == null) {
+                byte[] next = socket.getInputStream().readNBytes(1);
+                assertEquals(1, next.length, "the connection is closed");
+                frame = decoder.next(Unpooled.wrappedBuffer(next));
             }
+            return frame;
+        }
 
-            @Override
-            public void onError(Throwable error) {
-                ended.complete(Status.fromThrowable(error));
-            }
-
-            @Override
-            public void onCompleted() {
-                ended.complete(Status.OK);
-            }
-        });
+        String assertClosed(Status.Code expected) throws Exception {
+            Status status = assertInstanceOf(Frame.Close.class, read()).status();
+            assertEquals(expected, status.getCode(), status::toString);
+            assertEquals(-1, socket.getInputStream().read());
+            return String.valueOf(status.getDescription());
+        }
     }
 
     @AfterEach
-    void close() {
-        channel.shutdownNow();
+    void close() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
         broker.close();
     }
 
-    private Status status() throws Exception {
-        return ended.get();
+    private Peer established(PeerHello hello) throws Exception {
+        Peer peer = new Peer(new Frame.Hello(hello));
+        assertInstanceOf(Frame.Hello.class, peer.read());
+        peer.decoder.establish(broker.replica());
+        return peer;
     }
 
-    private void hello(PeerHello hello) {
-        stream.onNext(ConnectRequest.newBuilder().setHello(hello).build());
-    }
-
-    private void frame(PeerFrame.Builder frame) {
-        stream.onNext(ConnectRequest.newBuilder().setFrame(frame).build());
+    private void restartWith(TransportSettings settings) {
+        broker.close();
+        broker = new TestBroker(1, 0, TestBroker.CLUSTER, settings);
     }
 
     private void assertRejected(PeerHello hello, String expected) throws Exception {
-        hello(hello);
-        assertEquals(Status.Code.FAILED_PRECONDITION, status().getCode());
-        String description = String.valueOf(status().getDescription());
+        String description = new Peer(new Frame.Hello(hello)).assertClosed(Status.Code.FAILED_PRECONDITION);
         assertTrue(description.contains(expected), description);
-        assertEquals(1, broker.transport.counters().snapshot().rejectedHandshakes());
+        assertEquals(1, broker.counters().rejectedHandshakes());
+    }
+
+    private static byte[] announcement(int term) {
+        return MemorySocket.encode(new Frame.Announcement(new RaftGroupId(3), new Leadership(term, PEER.brokerId())));
+    }
+
+    private byte[] appends(int count) {
+        var append = new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of(RandomMessages.data(5, 3, 50)));
+        var message = new GroupMessage(new RaftGroupId(1), PEER.replica(), broker.replica(), append);
+        return MemorySocket.encode(broker.identity.incarnation(), Collections.nCopies(count, message));
     }
 
     @Test
     void respondsToHello() throws Exception {
-        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
-        PeerHello expected = PeerHandshake.hello(broker.identity, ConnectionType.DATA).toBuilder()
+        PeerHello expected = PeerHandshake.hello(broker.identity, ConnectionType.DATA, 2, 1).toBuilder()
                 .setMaxBatchBytes(TestBroker.MAX_BATCH_BYTES)
                 .build();
-        assertEquals(expected, helloResponse.get());
+        Peer peer = new Peer(new Frame.Hello(PeerHandshake.hello(PEER, ConnectionType.DATA, 2, 3)));
+        assertEquals(new Frame.Hello(expected), peer.read());
     }
 
     @Test
     void rejectsAnotherCluster() throws Exception {
-        PeerIdentity other = new PeerIdentity("x\n\u001b[31m", 2, PEER.incarnation());
-        assertRejected(PeerHandshake.hello(other, ConnectionType.CONTROL), "belongs to cluster x??[31m,");
+        assertRejected(CONTROL.toBuilder().setClusterId("x\n\u001b[31m").build(), "belongs to cluster x??[31m,");
     }
 
     @Test
     void rejectsOwnBrokerId() throws Exception {
-        assertRejected(PeerHandshake.hello(broker.identity, ConnectionType.CONTROL), "this broker's own");
+        assertRejected(CONTROL.toBuilder().setBrokerId(broker.id).build(), "this broker's own");
     }
 
     @Test
     void rejectsUnsupportedVersion() throws Exception {
         assertRejected(
-                PeerHandshake.hello(PEER, ConnectionType.CONTROL).toBuilder()
+                CONTROL.toBuilder()
                         .setProtocolVersion(ProtocolVersions.SUPPORTED.max() + 1)
                         .build(),
                 "run the same version");
@@ -123,133 +139,127 @@ class ConnectionAcceptorTest {
 
     @Test
     void rejectsUnknownConnectionType() throws Exception {
-        assertRejected(
-                PeerHandshake.hello(PEER, ConnectionType.CONTROL).toBuilder()
-                        .setConnectionType(9)
-                        .build(),
-                "connection type 9");
+        assertRejected(CONTROL.toBuilder().setConnectionType(9).build(), "connection type 9");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "-1, 2", "2, 2", "0, 2147483647"})
+    void rejectsAnImpossibleEventLoop(int loop, int loops) throws Exception {
+        assertRejected(PeerHandshake.hello(PEER, ConnectionType.DATA, loop, loops), "event loop");
     }
 
     @Test
     void requiresHelloFirst() throws Exception {
-        frame(PeerFrame.newBuilder().setAlive(true));
-        assertEquals(Status.Code.INVALID_ARGUMENT, status().getCode());
+        new Peer(new Frame.KeepAlive()).assertClosed(Status.Code.INVALID_ARGUMENT);
     }
 
     @Test
     void rejectsSecondHello() throws Exception {
-        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
-        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
-        assertEquals(Status.Code.INVALID_ARGUMENT, status().getCode());
+        Peer peer = established(CONTROL);
+        peer.write(MemorySocket.encode(new Frame.Hello(CONTROL)));
+        peer.assertClosed(Status.Code.DATA_LOSS);
+    }
+
+    @Test
+    void closesAConnectionThatDoesNotFinishItsHandshake() throws Exception {
+        restartWith(Copy.of(TestBroker.LONG_TIMEOUTS)
+                .with(TransportSettings::handshakeTimeout, Duration.ofMillis(200))
+                .build());
+        // The broker gives a reason only if it has read the first byte in time.
+        for (byte[] start : List.of(new byte[0], FrameDecoderTest.withPreface(new byte[1]))) {
+            new Peer(start).socket.getInputStream().readAllBytes();
+        }
+    }
+
+    @Test
+    void sendsKeepAliveFramesWhileIdle() throws Exception {
+        restartWith(Copy.of(TestBroker.LONG_TIMEOUTS)
+                .with(TransportSettings::idlePingInterval, Duration.ofMillis(20))
+                .with(TransportSettings::keepAliveInterval, Duration.ofMillis(20))
+                .build());
+        Peer peer = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 1));
+        assertEquals(List.of(new Frame.KeepAlive(), new Frame.KeepAlive()), List.of(peer.read(), peer.read()));
     }
 
     @Test
     void dropsTheConnectionForACorruptEntry() throws Exception {
-        byte[] entry = RandomMessages.data(5, 3, 500).frame().clone();
-        entry[300] ^= 1;
-        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
-        frame(PeerFrame.newBuilder()
-                .addMessages(GroupMessage.newBuilder()
-                        .setGroupId(1)
-                        .setToIncarnation(Ids.toMessage(broker.identity.incarnation()))
-                        .setAppendRequest(
-                                AppendRequest.newBuilder().setTerm(3).addEntries(ByteString.copyFrom(entry)))));
-        assertEquals(Status.Code.DATA_LOSS, status().getCode());
-        assertEquals(1, broker.transport.counters().snapshot().badFrames());
+        Peer peer = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 1));
+        byte[] bytes = appends(1);
+        bytes[bytes.length - 1]++;
+        peer.write(bytes);
+        peer.assertClosed(Status.Code.DATA_LOSS);
+        assertEquals(1, broker.counters().badFrames());
         assertTrue(broker.received.isEmpty());
-    }
-
-    @Test
-    void dropsALargeEntryWhileTooManyOthersArrive() {
-        var firstByte = EntryPart.newBuilder().setEntryBytes(100).setData(ByteString.copyFrom(new byte[1]));
-        var partial =
-                ConnectRequest.newBuilder().setFrame(PeerFrame.newBuilder().setEntryPart(firstByte));
-        List<StreamObserver<ConnectRequest>> others = new ArrayList<>();
-        for (int i = 0; i < ConnectionAcceptor.MAX_LARGE_ENTRIES; i++) {
-            PeerIdentity other = new PeerIdentity(TestBroker.CLUSTER, 10 + i, PEER.incarnation());
-            PeerHello hello = PeerHandshake.hello(other, ConnectionType.DATA);
-            others.add(openStream());
-            others.getLast().onNext(ConnectRequest.newBuilder().setHello(hello).build());
-            // A frame is counted before it is handled, so only the second proves that the first was.
-            others.getLast().onNext(partial.build());
-            others.getLast().onNext(partial.build());
-        }
-        await().until(() -> broker.transport.counters().snapshot().framesReceived() == 2L * others.size());
-
-        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
-        appendInParts();
-        frame(PeerFrame.newBuilder()
-                .addAnnouncements(
-                        LeadershipAnnouncement.newBuilder().setGroupId(3).setTerm(2)));
-        await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
-        assertTrue(broker.received.isEmpty());
-
-        others.getFirst().onCompleted();
-        await().until(() -> {
-            appendInParts();
-            return !broker.received.isEmpty();
-        });
-    }
-
-    private void appendInParts() {
-        ByteString entry = ByteString.copyFrom(RandomMessages.data(1, 3, 500).frame());
-        var part = EntryPart.newBuilder().setEntryBytes(entry.size()).setData(entry);
-        frame(PeerFrame.newBuilder().setEntryPart(part));
-        frame(PeerFrame.newBuilder()
-                .addMessages(GroupMessage.newBuilder()
-                        .setGroupId(1)
-                        .setToIncarnation(Ids.toMessage(broker.identity.incarnation()))
-                        .setAppendRequest(AppendRequest.newBuilder().setTerm(3))));
     }
 
     @Test
     void dropsTheConnectionForAnImpossibleAnnouncement() throws Exception {
-        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
-        frame(PeerFrame.newBuilder()
-                .addAnnouncements(
-                        LeadershipAnnouncement.newBuilder().setGroupId(-4).setTerm(1)));
-        assertEquals(Status.Code.DATA_LOSS, status().getCode());
+        Peer peer = established(CONTROL);
+        peer.write(announcement(0));
+        peer.assertClosed(Status.Code.DATA_LOSS);
     }
 
     @Test
     void dropsTheConnectionForAFrameThatIsTooLarge() throws Exception {
-        int tooLarge = TransportSettings.DEFAULT.inboundMaxBytes() + 1;
-        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
-        frame(PeerFrame.newBuilder()
-                .addMessages(GroupMessage.newBuilder()
-                        .setAppendRequest(
-                                AppendRequest.newBuilder().addEntries(ByteString.copyFrom(new byte[tooLarge])))));
-        // gRPC resets the stream, so the original status may be lost.
-        Set<Status.Code> expected = Set.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.CANCELLED);
-        assertTrue(expected.contains(status().getCode()), String.valueOf(status()));
-        assertTrue(broker.received.isEmpty());
-        assertEquals(0, broker.transport.counters().snapshot().framesReceived());
+        Peer peer = established(CONTROL);
+        peer.write(FrameDecoderTest.header(TransportSettings.DEFAULT.messageMaxBytes() + 1, FrameType.PING));
+        peer.assertClosed(Status.Code.DATA_LOSS);
+    }
+
+    @Test
+    void manySmallEntriesArriveInBatchesAndFillTheWindow() throws Exception {
+        broker.consumesImmediately = false;
+        int count = FrameReader.WINDOW_ENTRIES + 2 * FrameReader.BATCH_ENTRIES;
+        established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 1)).write(appends(count));
+        await().until(() -> broker.unconsumed.size() >= FrameReader.WINDOW_ENTRIES / FrameReader.BATCH_ENTRIES
+                && broker.received.size() >= FrameReader.WINDOW_ENTRIES);
+        await().during(Duration.ofMillis(200)).until(() -> broker.received.size() < count);
+        await().until(() -> {
+            broker.consumeAll();
+            return broker.received.size() == count;
+        });
     }
 
     @Test
     void newConnectionReplacesOlderOne() throws Exception {
-        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
-        helloResponse.get();
-        StreamObserver<ConnectRequest> newer = PeerServiceGrpc.newStub(channel).connect(new StreamObserver<>() {
-            @Override
-            public void onNext(ConnectResponse response) {}
-
-            @Override
-            public void onError(Throwable error) {}
-
-            @Override
-            public void onCompleted() {}
-        });
-        newer.onNext(ConnectRequest.newBuilder()
-                .setHello(PeerHandshake.hello(PEER, ConnectionType.CONTROL))
-                .build());
-        assertEquals(Status.Code.ABORTED, status().getCode());
-        newer.onNext(ConnectRequest.newBuilder()
-                .setFrame(PeerFrame.newBuilder()
-                        .addAnnouncements(LeadershipAnnouncement.newBuilder()
-                                .setGroupId(3)
-                                .setTerm(2)))
-                .build());
+        Peer older = established(CONTROL);
+        Peer newer = established(CONTROL);
+        older.assertClosed(Status.Code.ABORTED);
+        newer.write(announcement(2));
         await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
+    }
+
+    /** A power cut leaves the connections of the previous process open. */
+    @Test
+    void anotherNumberOfLoopsReplacesAllConnections() throws Exception {
+        Peer first = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 3));
+        Peer last = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 2, 3));
+        established(PeerHandshake.hello(PEER, ConnectionType.DATA, 1, 2));
+        first.assertClosed(Status.Code.ABORTED);
+        last.assertClosed(Status.Code.ABORTED);
+    }
+
+    @Test
+    void disconnectsAPeerThatIsNoLongerAdmitted() throws Exception {
+        Peer control = established(CONTROL);
+        Peer data = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 1));
+        broker.transport.onAdmissionChanged(PEER.brokerId(), false);
+        control.assertClosed(Status.Code.UNAVAILABLE);
+        data.assertClosed(Status.Code.UNAVAILABLE);
+    }
+
+    @Test
+    void aDetourLeadsOnlyToAConnectedPeerAndNeverInACircle() throws Exception {
+        try (TestBroker target = new TestBroker(3, 0)) {
+            String endpoint = target.address().toString();
+            new Peer(new Frame.DetourRequest(endpoint, 0, List.of())).assertClosed(Status.Code.UNAVAILABLE);
+            broker.addPeer(target);
+            await().until(() -> broker.isConnectedTo(target));
+            new Peer(new Frame.DetourRequest(endpoint, 0, List.of(broker.id))).assertClosed(Status.Code.UNAVAILABLE);
+
+            Peer peer = new Peer(new Frame.DetourRequest(endpoint, 0, List.of()));
+            peer.write(MemorySocket.encode(new Frame.Hello(CONTROL)));
+            assertEquals(target.id, ((Frame.Hello) peer.read()).hello().getBrokerId());
+        }
     }
 }

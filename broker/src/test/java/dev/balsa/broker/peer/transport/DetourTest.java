@@ -112,7 +112,7 @@ class DetourTest {
 
     @Test
     void carriesAStreamBeyondItsWindow() {
-        var stream = routes.follow(Traffic.RAFT_DATA, this::open).open(TARGET).newCall(SINK, CallOptions.DEFAULT);
+        var stream = routes.follow(Traffic.CALLS, this::open).open(TARGET).newCall(SINK, CallOptions.DEFAULT);
         stream.start(new ClientCall.Listener<>() {}, new Metadata());
         for (int i = 0; i < 64; i++) {
             stream.sendMessage(new byte[256 << 10]);

@@ -1,11 +1,17 @@
 package dev.balsa.broker.peer.transport;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.PeerHello;
+import dev.balsa.raft.ReplicaId;
+import io.grpc.Server;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,54 +19,76 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Classifies the statuses that gRPC reports for real socket failures. */
+/** Classifies the failures of real sockets. */
 @Timeout(120)
 class DisconnectReasonTest {
     private static final PeerHello HELLO =
-            PeerHandshake.hello(new PeerIdentity(TestBroker.CLUSTER, 1, new UUID(1, 1)), ConnectionType.CONTROL);
+            PeerHandshake.hello(new PeerIdentity(TestBroker.CLUSTER, 9, new UUID(1, 1)), ConnectionType.CONTROL, 0, 1);
+    private static final byte[] REQUEST = FrameDecoderTest.withPreface(MemorySocket.encode(new Frame.Hello(HELLO)));
 
     private final EventLoops loops = EventLoops.withThreads(1);
-    private final CompletableFuture<Status> ended = new CompletableFuture<>();
+    private final RaftChannels channels =
+            new NettyRaftChannels(TestBroker.LONG_TIMEOUTS, 1, loops, ChannelSecurity.PLAINTEXT);
 
     @AfterEach
     void close() {
+        channels.close();
         loops.close();
     }
 
-    private static ServerSocket listen() throws IOException {
-        ServerSocket socket = new ServerSocket();
-        socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        return socket;
-    }
+    /** Sends a handshake, and returns why the connection has ended; OK if the handshake has succeeded. */
+    static CompletableFuture<Status> attempt(RaftChannels channels, Endpoint address) {
+        CompletableFuture<Status> ended = new CompletableFuture<>();
+        var decoder = new FrameDecoder(new ReplicaId(9, new UUID(1, 1)), 0, new Semaphore(0), false);
+        channels.thread(0).execute(() -> {
+            PeerSocket socket = channels.open(address, 0);
+            socket.listen(new PeerSocket.Listener() {
+                @Override
+                public void onOpened() {
+                    socket.write(Unpooled.wrappedBuffer(REQUEST));
+                    socket.flush();
+                }
 
-    private PeerStream connect(int port) {
-        RaftChannels channels = new NettyRaftChannels(TestBroker.LONG_TIMEOUTS, loops, ChannelSecurity.PLAINTEXT);
-        PeerStream connection =
-                new PeerStream(channels.open(new Endpoint("127.0.0.1", port)), new PeerStream.Listener() {
-                    @Override
-                    public void onHello(PeerStream from, PeerHello hello) {}
-
-                    @Override
-                    public void onWritable(PeerStream from) {}
-
-                    @Override
-                    public void onClosed(PeerStream from, Status status) {
-                        ended.complete(status);
+                @Override
+                public void onBytes(ByteBuf bytes) {
+                    try {
+                        Frame frame = decoder.next(bytes);
+                        if (frame != null) {
+                            ended.complete(frame instanceof Frame.Close(Status status) ? status : Status.OK);
+                        }
+                    } catch (MalformedFrameException e) {
+                        ended.completeExceptionally(e);
                     }
-                });
-        connection.open();
-        connection.send(HELLO);
-        return connection;
+                }
+
+                @Override
+                public void onWritable() {}
+
+                @Override
+                public void onClosed(Status status) {
+                    ended.complete(status);
+                }
+            });
+        });
+        return ended;
     }
 
-    private void assertReason(DisconnectReason expected, PeerStream connection) throws Exception {
-        Status status = ended.get();
-        assertEquals(expected, DisconnectReason.of(status), () -> status + ", cause " + status.getCause());
-        connection.close("the test is over");
+    private static ServerSocket listen() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    private CompletableFuture<Status> connect(int port) {
+        return attempt(channels, new Endpoint("127.0.0.1", port));
+    }
+
+    private static void assertReason(DisconnectReason expected, CompletableFuture<Status> ended) {
+        Status status = ended.join();
+        assertEquals(expected, DisconnectReason.of(status), status::toString);
     }
 
     @Test
@@ -75,58 +103,35 @@ class DisconnectReasonTest {
     @Test
     void resetByPeer() throws Exception {
         try (ServerSocket socket = listen()) {
-            PeerStream connection = connect(socket.getLocalPort());
+            CompletableFuture<Status> ended = connect(socket.getLocalPort());
             try (Socket accepted = socket.accept()) {
                 accepted.setSoLinger(true, 0);
             }
-            assertReason(DisconnectReason.RESET, connection);
+            assertReason(DisconnectReason.RESET, ended);
         }
     }
 
     @Test
     void closedByPeer() throws Exception {
-        try (TestBroker broker = new TestBroker(2, 0);
-                ServerSocket socket = listen()) {
-            CompletableFuture<PeerHello> response = new CompletableFuture<>();
-            RaftChannels channels = new NettyRaftChannels(TestBroker.LONG_TIMEOUTS, loops, ChannelSecurity.PLAINTEXT);
-            PeerStream connection = new PeerStream(
-                    channels.open(new Endpoint("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
-                        @Override
-                        public void onHello(PeerStream from, PeerHello hello) {
-                            response.complete(hello);
-                        }
-
-                        @Override
-                        public void onWritable(PeerStream from) {}
-
-                        @Override
-                        public void onClosed(PeerStream from, Status status) {
-                            ended.complete(status);
-                        }
-                    });
-            connection.open();
-            connection.send(HELLO);
-            Socket client = socket.accept();
-            Socket server = new Socket("127.0.0.1", broker.port());
-            Thread.ofPlatform().daemon().start(() -> relay(client, server));
-            Thread.ofPlatform().daemon().start(() -> relay(server, client));
-            assertEquals(2, response.get().getBrokerId());
-            client.shutdownOutput();
-            assertReason(DisconnectReason.RESET, connection);
-            client.close();
-            server.close();
+        try (ServerSocket socket = listen()) {
+            CompletableFuture<Status> ended = connect(socket.getLocalPort());
+            try (Socket accepted = socket.accept()) {
+                assertArrayEquals(REQUEST, accepted.getInputStream().readNBytes(REQUEST.length));
+            }
+            assertReason(DisconnectReason.RESET, ended);
         }
     }
 
     @Test
-    void closedLocally() throws Exception {
-        try (ServerSocket socket = listen()) {
-            PeerStream connection = connect(socket.getLocalPort());
-            try (Socket accepted = socket.accept()) {
-                accepted.setKeepAlive(true);
-                connection.close("closed by the test");
-                assertReason(DisconnectReason.OTHER, connection);
-            }
+    void aStartingNodeIsNotDead() throws Exception {
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        Server server = PeerListeners.builder(address, null, WrongPortLog.silent(), TestBroker.LONG_TIMEOUTS, loops, Runnable::run, TcpPeerTransport::reject)
+                .build()
+                .start();
+        try {
+            assertEquals(Status.Code.UNIMPLEMENTED, connect(server.getPort()).join().getCode());
+        } finally {
+            server.shutdownNow();
         }
     }
 
@@ -136,16 +141,6 @@ class DisconnectReasonTest {
                 DisconnectReason.REJECTED,
                 DisconnectReason.of(Status.FAILED_PRECONDITION.withDescription("another cluster")));
         assertEquals(
-                DisconnectReason.OTHER, DisconnectReason.of(Status.UNAVAILABLE.withDescription("this broker stops")));
-        assertEquals(DisconnectReason.OTHER, DisconnectReason.of(Status.DATA_LOSS.withDescription("Network closed")));
-    }
-
-    private static void relay(Socket from, Socket to) {
-        try {
-            from.getInputStream().transferTo(to.getOutputStream());
-        } catch (IOException closed) {
-            System.getLogger(DisconnectReasonTest.class.getName())
-                    .log(System.Logger.Level.DEBUG, "the relay ends", closed);
-        }
+                DisconnectReason.OTHER, DisconnectReason.of(Status.UNAVAILABLE.withDescription("Connection reset")));
     }
 }

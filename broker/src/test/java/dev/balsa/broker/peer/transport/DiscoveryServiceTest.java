@@ -29,8 +29,8 @@ class DiscoveryServiceTest {
                 InProcessChannelBuilder.forName(address).directExecutor().build();
         try {
             ProbeRequest request = ProbeRequest.newBuilder()
-                    .setProtocolVersion(1)
-                    .setMaxProtocolVersion(2)
+                    .setProtocolVersion(11)
+                    .setMaxProtocolVersion(11)
                     .build();
             Status status = assertThrows(
                             StatusRuntimeException.class,
@@ -38,7 +38,7 @@ class DiscoveryServiceTest {
                     .getStatus();
 
             assertEquals(Status.Code.FAILED_PRECONDITION, status.getCode());
-            assertTrue(String.valueOf(status.getDescription()).contains("protocol versions 1 to 2"), status.toString());
+            assertTrue(String.valueOf(status.getDescription()).contains("protocol versions 11 to 11"), status.toString());
         } finally {
             channel.shutdownNow();
             server.shutdownNow();

@@ -2,123 +2,176 @@ package dev.balsa.broker.peer.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FrameQueueTest {
     private static final ReplicaId REPLICA = new ReplicaId(2, new UUID(2, 2));
-    private static final TransportSettings SETTINGS = TransportSettings.DEFAULT;
 
     private final LeadershipTable leaderships = new LeadershipTable(1, 100_000);
-    private final FrameQueue queue = new FrameQueue(SETTINGS, leaderships, 1, 64 << 20, new QueuedLargeEntries());
+    private final TransportCounters counters = new TransportCounters();
+    private final SharedPayloads payloads = new SharedPayloads(counters);
+    private final Follower one = new Follower();
+    private final Follower two = new Follower();
 
-    private void add(int count, RaftMessage message) {
-        List<GroupMessage> batch = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            batch.add(new GroupMessage(new RaftGroupId(i), REPLICA, REPLICA, message));
+    private final class Follower {
+        final MemorySocket socket = new MemorySocket();
+        final QueueCapacity capacity = new QueueCapacity(32 << 20, new QueuedLargeEntries());
+        final FrameQueue queue = new FrameQueue(leaderships, 1, REPLICA.incarnation(), capacity, payloads);
+
+        void add(List<GroupMessage> messages) {
+            messages.forEach(message -> assertTrue(capacity.tryReserve(QueueCapacity.chargedBytes(message))));
+            queue.add(messages);
         }
-        assertTrue(queue.tryReserve(count * MessageMapper.maxEncodedBytes(message)));
-        queue.add(batch);
-    }
 
-    private static RaftMessage append(int bytes) {
-        return new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of(RandomMessages.data(1, 1, bytes)));
-    }
-
-    @Test
-    void theHeartbeatsOfAllGroupsAreOneFrame() {
-        add(1_000, new RaftMessage.Heartbeat(1, 2, 3));
-        add(1_000, new RaftMessage.HeartbeatResponse(1, 2, 3));
-        PeerFrame frame = queue.next();
-        assertTrue(queue.isEmpty());
-        assertEquals(1, frame.getHeartbeatsCount());
-        assertTrue(frame.getSerializedSize() < 12_000, () -> frame.getSerializedSize() + " bytes");
-    }
-
-    @Test
-    void splitsFramesAtTargetSize() {
-        add(100, append(10_000));
-        int frames = 0;
-        while (!queue.isEmpty()) {
-            PeerFrame frame = queue.next();
-            assertTrue(frame.getSerializedSize() < SETTINGS.frameTargetBytes() + 11_000);
-            frames++;
+        void write(long bytes) {
+            socket.limitBytes = socket.written.size() + bytes;
+            queue.writeTo(socket);
         }
-        assertEquals(4, frames);
+
+        List<Frame> frames() throws MalformedFrameException {
+            var decoder = new FrameDecoder(REPLICA, 64 << 20, new Semaphore(1), false);
+            decoder.establish(REPLICA);
+            ByteBuf in = Unpooled.wrappedBuffer(socket.written.toByteArray());
+            List<Frame> frames = new ArrayList<>();
+            for (Frame frame = decoder.next(in); frame != null; frame = decoder.next(in)) {
+                frames.add(frame);
+            }
+            return frames;
+        }
+
+        void assertReceived(List<GroupMessage> sent) throws MalformedFrameException {
+            assertEquals(
+                    sent.stream().map(FrameDecoderTest::comparable).toList(),
+                    frames().stream()
+                            .map(frame -> FrameDecoderTest.comparable(((Frame.Message) frame).message()))
+                            .toList());
+        }
+    }
+
+    @AfterEach
+    void everythingIsReleased() {
+        for (Follower follower : List.of(one, two)) {
+            assertEquals(0, follower.socket.liveBytes());
+            assertTrue(follower.capacity.tryReserve(follower.capacity.maxBytes()));
+            assertFalse(follower.capacity.tryReserve(1));
+        }
+    }
+
+    private static GroupMessage message(RaftMessage message) {
+        return new GroupMessage(new RaftGroupId(1), REPLICA, REPLICA, message);
+    }
+
+    private static GroupMessage append(int... sizes) {
+        List<Entry> entries = IntStream.of(sizes)
+                .mapToObj(bytes -> RandomMessages.data(bytes, 1, bytes))
+                .toList();
+        return message(new RaftMessage.AppendEntries(1, 1, 0, 0, 0, entries));
     }
 
     @Test
-    void splitsFramesOfManySmallEntries() {
-        add(FrameQueue.FRAME_TARGET_ENTRIES + 1, append(100));
-        assertEquals(FrameQueue.FRAME_TARGET_ENTRIES, queue.next().getMessagesCount());
-        assertEquals(1, queue.next().getMessagesCount());
+    void theHeartbeatsOfManyGroupsShareABuffer() {
+        one.add(Collections.nCopies(1_000, message(new RaftMessage.Heartbeat(1, 2, 3))));
+        one.write(1 << 20);
+        assertTrue(one.queue.isEmpty());
+        assertEquals(1, one.socket.allocated.size());
+        assertEquals(33_000, one.socket.written.size());
     }
 
     @Test
-    void largeMessageGetsItsOwnFrame() {
-        add(1, append(100));
-        add(1, append(5 << 20));
-        add(1, append(100));
-        assertEquals(1, queue.next().getMessagesCount());
-        assertEquals(1, queue.next().getMessagesCount());
-        assertEquals(1, queue.next().getMessagesCount());
-        assertTrue(queue.isEmpty());
+    void aPayloadIsCopiedOnceForAllFollowers() throws Exception {
+        List<GroupMessage> sent = List.of(append(100, 10_000, 100), append(1 << 20));
+        one.add(sent);
+        two.add(sent);
+        one.write(2 << 20);
+        two.write(2 << 20);
+        one.assertReceived(sent);
+        two.assertReceived(sent);
+        assertEquals(1, two.socket.allocated.size(), "only the small frames");
+        assertTrue(counters.snapshot().sharedBytes() > (1 << 20) + 10_000);
     }
 
     @Test
-    void releasesCapacityOnSendAndClear() {
-        FrameQueue small = new FrameQueue(SETTINGS, leaderships, 1, 1_000, new QueuedLargeEntries());
-        RaftMessage message = new RaftMessage.Heartbeat(1, 2, 3);
-        long size = MessageMapper.maxEncodedBytes(message);
-        for (int i = 0; i < 100; i++) {
-            assertTrue(small.tryReserve(size));
-            small.add(List.of(new GroupMessage(new RaftGroupId(1), REPLICA, REPLICA, message)));
-            if (i % 2 == 0) {
-                small.next();
-            } else {
-                assertEquals(1, small.clear());
+    void aStalledFollowerHoldsLittleDirectMemory() throws Exception {
+        List<GroupMessage> sent = List.of(append(7 << 20), append(1 << 20));
+        one.add(sent);
+        two.add(sent);
+        two.write(1);
+        assertTrue(two.socket.written.size() < 2 * SharedPayloads.PART_BYTES);
+        one.write(9 << 20);
+        assertTrue(one.socket.liveBytes() <= SharedPayloads.MAX_KEPT_BYTES);
+        two.write(9 << 20);
+        one.assertReceived(sent);
+        two.assertReceived(sent);
+    }
+
+    @Test
+    void followersAdvanceAndFailIndependently() throws Exception {
+        long seed = Long.getLong("seed", 1);
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        List<GroupMessage> sent = new ArrayList<>();
+        for (int step = 0; step < 300; step++) {
+            switch (random.nextInt(5)) {
+                case 0 -> {
+                    sent.add(append(random.nextInt(8_000), random.nextInt(600_000), random.nextInt(8_000)));
+                    one.add(List.of(sent.getLast()));
+                    two.add(List.of(sent.getLast()));
+                }
+                case 1, 2 -> one.write(random.nextInt(300_000));
+                case 3 -> two.write(random.nextInt(100_000));
+                default -> two.queue.clear();
             }
         }
-        assertFalse(small.tryReserve(1_001));
-        assertTrue(small.tryReserve(1_000));
-        assertFalse(small.tryReserve(1));
+        two.queue.clear();
+        one.write(Integer.MAX_VALUE);
+        one.assertReceived(sent);
     }
 
     @Test
-    void onlyLeadershipsThatStillHoldAreAnnouncemented() {
+    void announcesOnlyLeadershipsThatStillHold() throws Exception {
         leaderships.observe(new RaftGroupId(1), 3, 1);
         leaderships.observe(new RaftGroupId(2), 3, 1);
-        queue.announce(List.of(new RaftGroupId(1), new RaftGroupId(2)));
+        one.queue.announce(List.of(new RaftGroupId(1), new RaftGroupId(2)));
         leaderships.observe(new RaftGroupId(2), 4, 2);
-        PeerFrame frame = queue.next();
-        assertEquals(1, frame.getAnnouncementsCount());
-        assertEquals(1, frame.getAnnouncements(0).getGroupId());
-        assertTrue(queue.isEmpty());
+        one.write(1_000);
+        assertEquals(
+                List.of(new RaftGroupId(1)),
+                one.frames().stream()
+                        .map(frame -> ((Frame.Announcement) frame).group())
+                        .toList());
+        assertTrue(one.queue.isEmpty());
     }
 
     @Test
-    void announcementsAreBoundedForEachFrame() {
+    void announcementsDelayNoHeartbeat() throws Exception {
         for (int id = 0; id < 10_000; id++) {
             leaderships.observe(new RaftGroupId(id), 3, 1);
         }
-        queue.announce(leaderships.ownLeaderships().keySet());
-        int announcements = 0;
-        int frames = 0;
-        while (!queue.isEmpty()) {
-            announcements += queue.next().getAnnouncementsCount();
-            frames++;
-        }
-        assertEquals(10_000, announcements);
-        assertEquals(3, frames);
+        one.queue.announce(leaderships.ownLeaderships().keySet());
+        one.add(List.of(message(new RaftMessage.Heartbeat(1, 2, 3))));
+        one.write(1);
+        assertInstanceOf(Frame.Message.class, one.frames().getFirst());
+        assertFalse(one.queue.isEmpty());
+        one.write(1 << 20);
+        assertEquals(10_001, one.frames().size());
     }
 }

@@ -34,7 +34,7 @@ final class RandomMessages {
     }
 
     GroupMessage group(ReplicaId from, ReplicaId to) {
-        return new GroupMessage(new RaftGroupId(index()), from, to, message(random.nextInt(KINDS)));
+        return new GroupMessage(new RaftGroupId(index()), from, random.nextBoolean() ? 0 : random.nextLong(), to, message(random.nextInt(KINDS)));
     }
 
     RaftMessage message(int kind) {
@@ -98,7 +98,9 @@ final class RandomMessages {
 
     static Entry data(long index, int term, int valueBytes) {
         RecordBatchBuilder batch = new RecordBatchBuilder(valueBytes + 100);
-        batch.append(1_000, null, ByteBuffer.wrap(new byte[valueBytes]), List.of());
+        byte[] value = new byte[valueBytes];
+        new Random(index).nextBytes(value);
+        batch.append(1_000, null, ByteBuffer.wrap(value), List.of());
         return EntryFrame.data(index, term, index * 10, 1, 2_000, 1_000, batch.build(ProducerStamp.NONE));
     }
 
@@ -114,7 +116,7 @@ final class RandomMessages {
 
     private Entry entry(long index, int term) {
         return switch (random.nextInt(3)) {
-            case 0 -> data(index, term, random.nextInt(2_000));
+            case 0 -> data(index, term, random.nextInt(2 * SharedPayloads.MIN_ENTRY_BYTES));
             case 1 -> EntryFrame.control(EntryKind.NOOP, index, term, index, 5, new byte[0]);
             default ->
                 EntryFrame.control(

@@ -7,35 +7,56 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.broker.security.PeerTls;
+import dev.balsa.broker.security.PeerTlsMode;
+import dev.balsa.broker.security.TestPeerTls;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.testing.Copy;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The peer transport over real sockets: delivery, drops and failure detection. */
 @Timeout(180)
-class GrpcPeerTransportTest {
+class TcpPeerTransportTest {
     private final List<TestBroker> brokers = new ArrayList<>();
 
+    private final long pinnedBytes = PooledByteBufAllocator.DEFAULT.pinnedDirectMemory();
+
     @AfterEach
-    void closeAll() {
+    void closeAllWithoutLeakingABuffer() {
         brokers.forEach(TestBroker::close);
+        await().untilAsserted(() -> assertEquals(
+                0, Math.max(0, PooledByteBufAllocator.DEFAULT.pinnedDirectMemory() - pinnedBytes), "leaked bytes"));
+    }
+
+    private TestBroker broker(int id, int port, int loops, @Nullable PeerTls tls) {
+        brokers.add(new TestBroker(id, port, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS, loops, tls));
+        return brokers.getLast();
     }
 
     private TestBroker broker(int id) {
@@ -92,8 +113,6 @@ class GrpcPeerTransportTest {
         }
         assertEquals(count, round);
         assertEquals(count, index);
-        long frames = two.transport.counters().snapshot().framesReceived();
-        assertTrue(frames <= 2 * iterations + 10, frames + " frames for " + iterations + " iterations");
         assertEquals(0, one.unreachable.get());
     }
 
@@ -187,12 +206,12 @@ class GrpcPeerTransportTest {
         TestBroker one = broker(1);
         TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.LONG_TIMEOUTS);
         TestBroker.connect(one, stranger);
-        await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
-                && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
+        await().until(() -> one.counters().rejectedHandshakes() > 0
+                && stranger.counters().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
         assertEquals(0, one.refused.get(), "it is not dead");
         one.send(stranger, heartbeat(1));
-        assertEquals(1, one.transport.counters().snapshot().droppedNotConnected());
+        assertEquals(1, one.counters().droppedNotConnected());
     }
 
     @Test
@@ -201,7 +220,7 @@ class GrpcPeerTransportTest {
         TestBroker three = broker(3);
         one.addPeer(2, three.address());
         one.addPeer(4, one.address());
-        await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
+        await().until(() -> one.counters().rejectedHandshakes() > 0);
         assertFalse(one.transport.isConnected(2));
         assertFalse(one.transport.isConnected(4));
         one.addPeer(2, broker(2).address());
@@ -219,7 +238,7 @@ class GrpcPeerTransportTest {
         one.send(two, heartbeat(2));
         await().until(() -> two.received.size() == 1);
         assertEquals(heartbeat(2), two.received.element().message());
-        assertEquals(1, two.transport.counters().snapshot().droppedWrongIncarnation());
+        assertEquals(1, two.counters().droppedWrongIncarnation());
     }
 
     @Test
@@ -231,20 +250,22 @@ class GrpcPeerTransportTest {
         awaitConnected(one, two);
         two.consumesImmediately = false;
         int sent = 0;
-        // Flow-control windows and socket buffers absorb a few megabytes before the queue fills.
-        for (; sent < 1_000 && one.transport.counters().snapshot().droppedQueueFull() == 0; sent++) {
+        // The window and the socket buffers absorb a few megabytes before the queue fills.
+        for (; sent < 1_000 && one.counters().droppedQueueFull() == 0; sent++) {
             one.send(two, append(sent, 64 << 10));
         }
         assertTrue(sent < 1_000, "the queue is bounded");
         await().until(() -> one.unreachable.get() > 0);
         await().until(() -> !two.unconsumed.isEmpty());
-        await().pollDelay(Duration.ofMillis(300)).until(() -> true);
-        assertTrue(two.unconsumed.size() <= small.dataRequests(), two.unconsumed.size() + " frames wait");
 
-        // The control connection is unaffected.
         one.send(two, heartbeat(1));
+        await("the control connection is unaffected")
+                .until(() -> two.received.stream().anyMatch(message -> message.message().equals(heartbeat(1))));
+        assertTrue(
+                two.received.size() * (64 << 10) <= 3 * small.receiveWindowBytes(),
+                two.received.size() + " messages wait");
         two.consumeAll();
-        int dropped = (int) one.transport.counters().snapshot().droppedQueueFull();
+        int dropped = (int) one.counters().droppedQueueFull();
         int expected = sent - dropped + 1;
         await().until(() -> two.received.size() == expected);
     }
@@ -266,7 +287,7 @@ class GrpcPeerTransportTest {
 
         one.send(two, append(4, 2 * TestBroker.MAX_BATCH_BYTES + 1_000), heartbeat(5));
         await().until(() -> two.received.size() == 4);
-        assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
+        assertEquals(1, one.counters().droppedTooLarge());
     }
 
     @Test
@@ -282,16 +303,16 @@ class GrpcPeerTransportTest {
         for (TestBroker peer : peers.subList(1, peers.size())) {
             leader.send(peer, append(100, bytes));
         }
-        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull());
+        assertEquals(1, leader.counters().droppedQueueFull());
         leader.send(peers.getLast(), shared);
-        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "it takes no more memory");
+        assertEquals(1, leader.counters().droppedQueueFull(), "it takes no more memory");
 
         for (TestBroker peer : peers) {
             peer.consumeAll();
-            await().until(() -> peer.received.size() == TestBroker.LONG_TIMEOUTS.dataRequests() + 1);
+            await().until(() -> peer.received.size() == 2);
         }
         leader.send(peers.getLast(), append(101, bytes), append(102, bytes));
-        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "sent entries are released");
+        assertEquals(1, leader.counters().droppedQueueFull(), "sent entries are released");
     }
 
     private TestBroker stalledPeer(TestBroker leader, int id) {
@@ -299,11 +320,8 @@ class GrpcPeerTransportTest {
         peer.consumesImmediately = false;
         leader.addPeer(peer);
         awaitConnected(leader, peer);
-        for (int i = 1; i <= TestBroker.LONG_TIMEOUTS.dataRequests(); i++) {
-            int frames = i;
-            leader.send(peer, append(i, 10));
-            await().pollInterval(Duration.ofMillis(5)).until(() -> peer.unconsumed.size() == frames);
-        }
+        leader.send(peer, append(1, TestBroker.LONG_TIMEOUTS.receiveWindowBytes()));
+        await().pollInterval(Duration.ofMillis(5)).until(() -> !peer.unconsumed.isEmpty());
         return peer;
     }
 
@@ -316,7 +334,7 @@ class GrpcPeerTransportTest {
         awaitConnected(one, two);
         one.send(two, append(1, small.messageMaxBytes()), append(2, small.messageMaxBytes() - 1_000), heartbeat(3));
         await().until(() -> two.received.size() == 2);
-        assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
+        assertEquals(1, one.counters().droppedTooLarge());
         await().until(() -> one.unreachable.get() > 0);
         assertTrue(one.isConnectedTo(two));
     }
@@ -362,10 +380,159 @@ class GrpcPeerTransportTest {
         one.transport.onAddressesChanged();
         assertFalse(one.isConnectedTo(two));
         one.send(two, append(1, 10));
-        assertEquals(1, one.transport.counters().snapshot().droppedNotConnected());
+        assertEquals(1, one.counters().droppedNotConnected());
         one.addPeer(two);
         awaitConnected(one, two);
         await().until(() -> one.unreachable.get() > 0);
+    }
+
+    @ParameterizedTest(name = "{0} against {1} loops, TLS: {2}")
+    @CsvSource({"1, 1, false", "4, 4, false", "4, 4, true", "1, 3, false", "3, 1, true", "2, 3, false"})
+    void aResponseReturnsToTheLeadersLoop(int leaderLoops, int followerLoops, boolean hasTls, @TempDir Path ca)
+            throws IOException {
+        PeerTls tls = hasTls ? TestPeerTls.issue(ca, "127.0.0.1", PeerTlsMode.REQUIRE) : null;
+        TestBroker leader = broker(1, 0, leaderLoops, tls);
+        TestBroker follower = broker(2, 0, followerLoops, tls);
+        TestBroker.connect(leader, follower);
+        assertExchanges(leader, follower);
+        assertEquals(0, leader.counters().handoffs());
+        assertEquals(leaderLoops % followerLoops == 0, follower.counters().handoffs() == 0);
+    }
+
+    @Test
+    void aPeerMayRestartWithAnotherNumberOfLoops() {
+        TestBroker steady = broker(1, 0, 2, null);
+        int port = 0;
+        for (int loops : List.of(4, 1, 3)) {
+            TestBroker restarted = broker(2, port, loops, null);
+            port = restarted.port();
+            TestBroker.connect(steady, restarted);
+            assertExchanges(restarted, steady);
+            assertExchanges(steady, restarted);
+            restarted.kill();
+            await().until(() -> !steady.isConnectedTo(restarted));
+        }
+    }
+
+    /** Replicates an entry in each of several groups, and checks on which threads the messages arrive. */
+    private static void assertExchanges(TestBroker leader, TestBroker follower) {
+        awaitConnected(leader, follower);
+        awaitConnected(follower, leader);
+        for (int id = 1; id <= 12; id++) {
+            RaftGroupId group = new RaftGroupId(id);
+            leader.received.clear();
+            follower.received.clear();
+            Thread leaderLoop = leader.sendFromLoop(follower, group, append(id, 50_000 * id));
+            await().pollInterval(Duration.ofMillis(1)).until(() -> follower.received.size() == 1);
+            Thread followerLoop = follower.sendFromLoop(leader, group, new RaftMessage.AppendAccepted(1, 1, id));
+            await().pollInterval(Duration.ofMillis(1)).until(() -> leader.received.size() == 1);
+            assertEquals(leaderLoop, leader.receivingThreads.get(group));
+            if (leader.channels.loops() == follower.channels.loops()) {
+                assertEquals(followerLoop, follower.receivingThreads.get(group));
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "TLS: {0}")
+    @ValueSource(booleans = {false, true})
+    void followersShareTheCopyOfAnEntry(boolean hasTls, @TempDir Path ca) throws IOException {
+        PeerTls tls = hasTls ? TestPeerTls.issue(ca, "127.0.0.1", PeerTlsMode.REQUIRE) : null;
+        TestBroker leader = broker(1, 0, 1, tls);
+        List<TestBroker> followers = List.of(broker(2, 0, 1, tls), broker(3, 0, 1, tls));
+        followers.forEach(leader::addPeer);
+        followers.forEach(follower -> awaitConnected(leader, follower));
+        RaftMessage[] appends = {append(1, 5_000), append(2, 10), append(3, 1 << 20), append(4, 5_000)};
+        leader.channels.thread(0).execute(() -> followers.forEach(follower -> leader.send(follower, appends)));
+        followers.forEach(follower -> await().until(() -> follower.received.size() == appends.length));
+        assertTrue(leader.counters().sharedBytes() > (1 << 20) + 10_000);
+    }
+
+    @ParameterizedTest(name = "TLS: {0}")
+    @ValueSource(booleans = {false, true})
+    void aDetourCarriesBothDirectionsAndHidesItsFailure(boolean hasTls, @TempDir Path ca) throws IOException {
+        PeerTls tls = hasTls ? TestPeerTls.issue(ca, "127.0.0.1", PeerTlsMode.REQUIRE) : null;
+        TestBroker leader = broker(1, 0, 3, tls);
+        TestBroker first = broker(2, 0, 2, tls);
+        TestBroker second = broker(3, 0, 1, tls);
+        TestBroker follower = broker(4, 0, 3, tls);
+        second.addPeer(follower);
+        awaitConnected(second, follower);
+        first.route(follower, second);
+        first.addPeer(follower);
+        awaitConnected(first, follower);
+        TestBroker.connect(leader, follower);
+        awaitConnected(leader, follower);
+
+        leader.route(follower, first);
+        await().until(() -> leader.counters().connectionsLost() == 4);
+        assertExchanges(leader, follower);
+        follower.received.clear();
+        leader.send(follower, append(1, 15 << 20));
+        await().until(() -> follower.received.size() == 1);
+        assertTrue(first.counters().relayedBytes() > 15 << 20);
+        assertTrue(second.counters().relayedBytes() > 15 << 20);
+
+        first.route(follower, follower);
+        await("the relays follow the new route").until(() -> leader.counters().connectionsLost() == 8);
+        awaitConnected(leader, follower);
+        first.kill();
+        await().until(() -> leader.counters().connectionsLost() == 12);
+        leader.route(follower, follower);
+        awaitConnected(leader, follower);
+        assertEquals(0, leader.refused.get(), "the target has not crashed");
+    }
+
+    @Test
+    void onlyBrokersWithATrustedCertificateForTheirHostConnect(@TempDir Path directory) throws IOException {
+        PeerTls trusted = TestPeerTls.issue(directory.resolve("ca"), "127.0.0.1", PeerTlsMode.REQUIRE);
+        PeerTls otherHost = TestPeerTls.issue(directory.resolve("ca"), "elsewhere", PeerTlsMode.REQUIRE);
+        PeerTls stranger = TestPeerTls.issue(directory.resolve("other"), "127.0.0.1", PeerTlsMode.REQUIRE);
+        assertTlsFailure(null, trusted, "the broker requires TLS");
+        assertTlsFailure(trusted, null, "does not use TLS");
+        assertTlsFailure(trusted, otherHost, "is for another host");
+        assertTlsFailure(trusted, stranger, "not signed by a trusted CA");
+    }
+
+    private void assertTlsFailure(@Nullable PeerTls own, @Nullable PeerTls other, String expected) {
+        Status status = DisconnectReasonTest.attempt(
+                        broker(1, 0, 1, own).channels, broker(2, 0, 1, other).address())
+                .join();
+        assertTrue(String.valueOf(PeerTlsErrors.describe(status)).contains(expected), status::toString);
+        assertEquals(DisconnectReason.OTHER, DisconnectReason.of(status));
+    }
+
+    @Test
+    void aHostNameIsResolved() {
+        TestBroker one = broker(1);
+        one.addPeer(2, new Endpoint("localhost", broker(2).port()));
+        await().until(() -> one.transport.isConnected(2));
+    }
+
+    @Test
+    void aPausedBrokerReadsNothingAndLosesNothing() {
+        TestBroker one = broker(1);
+        TestBroker two = broker(2);
+        one.addPeer(two);
+        awaitConnected(one, two);
+        two.isPaused = true;
+        one.send(two, heartbeat(1), append(1, 10));
+        await().during(Duration.ofMillis(200)).until(two.received::isEmpty);
+        two.isPaused = false;
+        two.transport.resume();
+        await().until(() -> two.received.size() == 2);
+    }
+
+    /** The peer's kernel still acknowledges everything, as with a frozen process. */
+    @Test
+    void aSilentPeerIsDisconnectedButNotReportedAsDead() {
+        TransportSettings quick = Copy.of(TestBroker.LONG_TIMEOUTS)
+                .with(TransportSettings::idlePingInterval, Duration.ofMillis(20))
+                .with(TransportSettings::silenceTimeout, Duration.ofMillis(200))
+                .build();
+        TestBroker one = broker(1, 0, TestBroker.CLUSTER, quick);
+        one.addPeer(broker(2));
+        await().until(() -> one.counters().connectionsLost() >= 2);
+        assertEquals(0, one.refused.get());
     }
 
     private static TransportSettings settings(int dataQueueBytes) {
@@ -374,20 +541,12 @@ class GrpcPeerTransportTest {
 
     private static TransportSettings settings(int dataQueueBytes, Duration reconnectPause) {
         TransportSettings usual = TestBroker.LONG_TIMEOUTS;
-        return new TransportSettings(
-                usual.controlQueueBytes(),
-                dataQueueBytes,
-                usual.frameTargetBytes(),
-                usual.frameMaxBytes(),
-                2 << 20,
-                usual.controlRequests(),
-                2,
-                reconnectPause,
-                reconnectPause.compareTo(usual.reconnectMax()) > 0 ? reconnectPause : usual.reconnectMax(),
-                usual.connectTimeout(),
-                usual.handshakeTimeout(),
-                usual.idlePingInterval(),
-                usual.keepAliveTime(),
-                usual.keepAliveTimeout());
+        return Copy.of(usual)
+                .with(TransportSettings::dataQueueBytes, dataQueueBytes)
+                .with(TransportSettings::messageMaxBytes, 2 << 20)
+                .with(TransportSettings::receiveWindowBytes, 256 << 10)
+                .with(TransportSettings::reconnectMin, reconnectPause)
+                .with(TransportSettings::reconnectMax, reconnectPause.compareTo(usual.reconnectMax()) > 0 ? reconnectPause : usual.reconnectMax())
+                .build();
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.peer.LinkMonitor;
+import dev.balsa.broker.peer.PeerRoutes;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
@@ -9,49 +10,56 @@ import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;
-import io.grpc.BindableService;
+import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries Raft messages and leadership announcements between brokers over gRPC. Maintains a control and a data
- * connection to every peer, reconnecting indefinitely.
+ * Carries Raft messages and leadership announcements between brokers as length-prefixed frames. Maintains a control
+ * connection to every peer and a data connection for each event loop, reconnecting indefinitely.
  *
- * <p>Create the transport, then the Raft host; pass the host to {@link #start} and register the returned service on the
- * peer listener.
+ * <p>Create the transport, then the Raft host; pass the host to {@link #start}, and the Raft connections of the peer
+ * listener to the acceptor that it returns.
  */
-public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers {
+public final class TcpPeerTransport implements PeerTransport, LinkMonitor.Peers {
 
     private final PeerAddresses addresses;
     private final TransportDependencies dependencies;
     private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<Integer> unknownPeers = ConcurrentHashMap.newKeySet();
-    private volatile @Nullable PeerListener listener;
     private volatile @Nullable ConnectionAcceptor acceptor;
     private volatile boolean isClosed;
 
     /**
+     * @param isPaused while it is true, nothing is read, as in a frozen process; call {@link #resume} afterwards
      * @param scheduler shut down with this transport
      * @param random for jitter; used by several threads
      */
-    public GrpcPeerTransport(
+    public TcpPeerTransport(
             PeerIdentity self,
             PeerAddresses addresses,
             PeerAdmission admission,
             LeadershipTable leaderships,
             RaftChannels channels,
+            PeerRoutes routes,
+            BooleanSupplier isPaused,
             ScheduledExecutorService scheduler,
             TransportSettings settings,
             MonotonicClock clock,
             RandomGenerator random) {
         this.addresses = addresses;
+        TransportCounters counters = new TransportCounters();
         this.dependencies = new TransportDependencies(
                 self,
                 admission,
@@ -60,8 +68,12 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
                 random,
                 leaderships,
                 channels,
-                new TransportCounters(),
+                routes,
+                isPaused,
+                counters,
                 new QueuedLargeEntries(),
+                new Semaphore(EntryAssembler.MAX_LARGE_ENTRIES),
+                Stream.generate(() -> new SharedPayloads(counters)).limit(channels.loops() + 1L).toList(),
                 scheduler);
         leaderships.addListener(this::onLeaderChange);
     }
@@ -70,31 +82,41 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
      * Starts connecting to peers. Call it once; earlier messages are dropped.
      *
      * @param peerListener receives messages and connection failures
-     * @return the service to register on the peer listener
+     * @return takes over an inbound connection, on its thread
      */
-    public BindableService start(PeerListener peerListener) {
-        listener = peerListener;
-        ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::connectNow);
+    public Consumer<PeerSocket> start(PeerListener peerListener) {
+        var accepting = new ConnectionAcceptor(dependencies, peerListener, this::retryNow, this::isConnectedTo);
         acceptor = accepting;
         onAddressesChanged();
-        TransportSettings settings = dependencies.settings();
-        long intervalNanos = Math.min(
-                settings.handshakeTimeout().toNanos() / 4,
-                settings.idlePingInterval().toNanos() / 2);
+        long intervalNanos = dependencies.settings().checkInterval().toNanos();
+        Runnable maintenance = () -> {
+            links.values().forEach(PeerLink::maintain);
+            accepting.maintain();
+        };
         var _ = dependencies
                 .scheduler()
-                .scheduleWithFixedDelay(
-                        () -> links.values().forEach(PeerLink::maintain),
-                        intervalNanos,
-                        intervalNanos,
-                        TimeUnit.NANOSECONDS);
-        return accepting;
+                .scheduleWithFixedDelay(maintenance, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS);
+        return accepting::accept;
+    }
+
+    /** Turns away an inbound connection on a node that runs no broker yet. */
+    public static void reject(PeerSocket socket) {
+        FrameCodec.reject(socket, Status.UNIMPLEMENTED);
+    }
+
+    /** Continues reading after a pause. Thread-safe. */
+    public void resume() {
+        links.values().forEach(PeerLink::resume);
+        ConnectionAcceptor accepting = acceptor;
+        if (accepting != null) {
+            accepting.resume();
+        }
     }
 
     /** Reloads {@link PeerAddresses#current}. Thread-safe. */
     public synchronized void onAddressesChanged() {
-        PeerListener peerListener = listener;
-        if (isClosed || peerListener == null) {
+        ConnectionAcceptor accepting = acceptor;
+        if (isClosed || accepting == null) {
             return;
         }
         Map<Integer, Endpoint> current = addresses.current();
@@ -108,7 +130,7 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
         }
         current.forEach((brokerId, address) -> {
             if (brokerId != dependencies.self().brokerId()) {
-                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, dependencies, peerListener));
+                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, dependencies, accepting));
                 if (unknownPeers.remove(brokerId)) {
                     link.markDropped();
                 }
@@ -132,7 +154,7 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
     /** Connects immediately to a newly admitted peer, or disconnects one that is no longer admitted. Thread-safe. */
     public void onAdmissionChanged(int brokerId, boolean admitted) {
         if (admitted) {
-            connectNow(brokerId);
+            retryNow(brokerId);
             return;
         }
         PeerLink link = links.get(brokerId);
@@ -145,7 +167,7 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
         }
     }
 
-    /** Whether both outbound connections to the broker are established. */
+    /** Whether all outbound connections to the broker are established. */
     public boolean isConnected(int brokerId) {
         PeerLink link = links.get(brokerId);
         return link != null && link.isUp();
@@ -183,7 +205,7 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
                         id,
                         address.toString(),
                         isConnected(id),
-                        accepting.framesFrom(id).get()));
+                        accepting.readsFrom(id).get()));
             }
         });
         return states;
@@ -191,6 +213,19 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
 
     @Override
     public void connectNow(int brokerId) {
+        retryNow(brokerId);
+        ConnectionAcceptor accepting = acceptor;
+        if (accepting != null) {
+            accepting.checkRoutes();
+        }
+    }
+
+    private boolean isConnectedTo(String endpoint) {
+        return addresses.current().entrySet().stream()
+                .anyMatch(peer -> peer.getValue().toString().equals(endpoint) && isConnected(peer.getKey()));
+    }
+
+    private void retryNow(int brokerId) {
         PeerLink link = links.get(brokerId);
         if (link != null) {
             link.retryNow();
