@@ -88,7 +88,7 @@ public final class PeerServices implements DataPathHandlers {
 
     /**
      * Adds the handlers to the peer listener, and makes all its services reject the brokers of other clusters. A call
-     * that names no cluster passes: Raft streams and probes verify their peers themselves.
+     * that names no cluster passes: probes verify their peers themselves.
      *
      * @param connections is charged for the calls on the data path
      */

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.PeerTlsMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

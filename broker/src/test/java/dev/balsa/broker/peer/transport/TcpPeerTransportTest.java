@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.security.PeerTls;
-import dev.balsa.broker.security.PeerTlsMode;
 import dev.balsa.broker.security.TestPeerTls;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.RaftGroupId;
