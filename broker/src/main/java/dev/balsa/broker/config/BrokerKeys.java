@@ -296,7 +296,8 @@ public final class BrokerKeys {
             ConfigType.number(0, 64),
             "0",
             "Number of Raft event loop threads. 0 means half the cores, at least 1. With fewer than "
-                    + "four cores, a single loop also handles network I/O.");
+                    + "four cores, a single loop also handles network I/O. Replication takes the least CPU time if all "
+                    + "brokers have the same number.");
     public static final ConfigKey<Integer> ELECTION_TIMEOUT_MS = key(
             "election.timeout.ms",
             ConfigType.number(200, 60_000),

@@ -45,6 +45,16 @@ final class DetourRelay {
         });
     }
 
+    /** Continues after a pause fault. Thread-safe. */
+    void resume() {
+        thread.execute(() -> {
+            inbound.resume();
+            if (onward != null) {
+                onward.socket().resume();
+            }
+        });
+    }
+
     /** Thread-safe. */
     void close() {
         thread.execute(this::end);
@@ -90,15 +100,5 @@ final class DetourRelay {
         public void onClosed(Status status) {
             end();
         }
-    }
-
-    /** Continues after a pause fault. Thread-safe. */
-    void resume() {
-        thread.execute(() -> {
-            inbound.resume();
-            if (onward != null) {
-                onward.socket().resume();
-            }
-        });
     }
 }

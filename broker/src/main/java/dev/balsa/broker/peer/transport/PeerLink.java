@@ -80,7 +80,12 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     private boolean isDataUp() {
-        return data.stream().allMatch(OutboundConnection::isUp);
+        for (OutboundConnection connection : data) {
+            if (!connection.isUp()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     void useAddress(@Nullable Endpoint address) {

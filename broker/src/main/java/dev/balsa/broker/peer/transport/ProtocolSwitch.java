@@ -164,9 +164,9 @@ final class ProtocolSwitch extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRegistered(ChannelHandlerContext context) {
-        // This makes the gRPC server add its handlers.
+        // This makes the gRPC server add its handlers, after which Netty repeats the event from within this call.
         context.fireChannelRegistered();
-        if (isForGrpc) {
+        if (isForGrpc && !context.isRemoved()) {
             while (!held.isEmpty()) {
                 context.fireChannelRead(held.remove());
             }
