@@ -32,7 +32,9 @@ public interface BrokerNetwork extends AutoCloseable {
      * @param raft takes over each Raft connection, on its thread
      * @throws IOException if the host cannot be resolved
      */
-    ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft) throws IOException;
+    ServerBuilder<?> peerListener(
+            Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft)
+            throws IOException;
 
     /**
      * @param executor runs all handlers except those on the data path, which only decode and enqueue

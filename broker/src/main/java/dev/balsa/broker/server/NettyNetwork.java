@@ -37,7 +37,8 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     }
 
     @Override
-    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft)
+    public ServerBuilder<?> peerListener(
+            Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft)
             throws IOException {
         return PeerListeners.builder(
                         GrpcServers.address(endpoint),
@@ -45,7 +46,8 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
                         security.wrongPorts(),
                         settings,
                         loops,
-                        executor, raft)
+                        executor,
+                        raft)
                 .intercept(MisdirectedCalls.ofClients(security.wrongPorts()));
     }
 

@@ -44,7 +44,8 @@ class OptionalTlsTest {
                             WrongPortLog.silent(),
                             TransportSettings.DEFAULT,
                             loops,
-                            threads, TcpPeerTransport::reject)
+                            threads,
+                            TcpPeerTransport::reject)
                     .addService(new HealthStatusManager().getHealthService())
                     .build()
                     .start();

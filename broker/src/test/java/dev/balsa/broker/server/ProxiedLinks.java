@@ -95,7 +95,8 @@ final class ProxiedLinks implements AutoCloseable {
         InvocationHandler handler = (_, method, arguments) -> switch (method.invoke(real, arguments)) {
             case RaftChannels channels -> new Redirected(channels, redirect);
             case CallChannels calls ->
-                (CallChannels) endpoint -> calls.open(redirect.apply(Endpoint.parse(endpoint)).toString());
+                (CallChannels) endpoint ->
+                        calls.open(redirect.apply(Endpoint.parse(endpoint)).toString());
             case Object other -> other;
             case null -> null;
         };

@@ -88,7 +88,8 @@ class RaftConnectionsTest {
         for (int id = 1; id <= loops.length; id++) {
             launch(brokers, id, loops[id - 1], hasTls);
         }
-        eventually(() -> brokers.runningIds().forEach(id -> assertTrue(brokers.node(id).isReady())));
+        eventually(() ->
+                brokers.runningIds().forEach(id -> assertTrue(brokers.node(id).isReady())));
         BrokerCalls.awaitReady(brokers);
         BrokerCalls.create(brokers, 1, TOPIC, PARTITIONS, 3);
     }
@@ -97,7 +98,8 @@ class RaftConnectionsTest {
         Map<String, String> options = new HashMap<>(Map.of("raft.loops", Integer.toString(loops)));
         if (hasTls) {
             CertificateAuthority ca = CertificateAuthority.openOrCreate(directory.resolve("ca"));
-            var own = ca.issue("broker-" + id, List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
+            var own =
+                    ca.issue("broker-" + id, List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
             options.put("peer.ssl.ca.location", ca.certificateFile().toString());
             options.put("peer.ssl.certificate.location", own.certificate().toString());
             options.put("peer.ssl.key.location", own.key().toString());

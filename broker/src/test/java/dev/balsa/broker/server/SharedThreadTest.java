@@ -52,7 +52,7 @@ class SharedThreadTest {
             throws Exception {
         try (EventLoops network = EventLoops.withThreads(networkThreads);
                 RaftChannels channels = channels(network, loops);
- MultiRaftHost host = host(channels, System::nanoTime)) {
+                MultiRaftHost host = host(channels, System::nanoTime)) {
             CompletableFuture<String> name = new CompletableFuture<>();
             host.onMessages(
                     List.of(), () -> name.complete(Thread.currentThread().getName()));
@@ -65,7 +65,7 @@ class SharedThreadTest {
     void busyEventLoopDoesNotStarveSockets() throws Exception {
         try (EventLoops network = EventLoops.withThreads(1);
                 RaftChannels channels = channels(network, 1);
- MultiRaftHost host = host(channels, System::nanoTime)) {
+                MultiRaftHost host = host(channels, System::nanoTime)) {
             SocketAddress address = listenAndHangUp(network);
             keepBusy(host, () -> {});
             for (int i = 0; i < 180; i++) {
@@ -86,7 +86,7 @@ class SharedThreadTest {
         AtomicLong nowNanos = new AtomicLong();
         try (EventLoops network = EventLoops.withThreads(1);
                 RaftChannels channels = channels(network, 1);
- MultiRaftHost host = host(channels, nowNanos::get)) {
+                MultiRaftHost host = host(channels, nowNanos::get)) {
             CompletableFuture<Long> endNanos = new CompletableFuture<>();
             network.group().execute(() -> {
                 keepBusy(host, () -> nowNanos.addAndGet(EVENT_NANOS));
@@ -151,11 +151,7 @@ class SharedThreadTest {
                 clock::nanos);
         HostDependencies dependencies = new HostDependencies(
                 store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail, CatchUpThrottle.NONE);
-        return new SystemPlatform()
-                .host(
-                        HostSettings.DEFAULT.withLoops(channels.loops()),
-                        dependencies,
-channels);
+        return new SystemPlatform().host(HostSettings.DEFAULT.withLoops(channels.loops()), dependencies, channels);
     }
 
     private static final class NoPeers implements PeerTransport {

@@ -32,7 +32,8 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
     }
 
     @Override
-    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft) {
+    public ServerBuilder<?> peerListener(
+            Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft) {
         return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port())
                 .addService(SimulatedPeerSocket.service(process, raft));
     }

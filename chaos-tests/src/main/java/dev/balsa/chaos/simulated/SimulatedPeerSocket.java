@@ -62,10 +62,11 @@ final class SimulatedPeerSocket extends PeerSocket {
 
     static PeerSocket connect(SimulatedProcess process, SimulatedChannel channel) {
         ClientCall<byte[], byte[]> call = channel.newCall(BYTES, CallOptions.DEFAULT);
-        var socket = new SimulatedPeerSocket(process, new StreamEnd(call::sendMessage, call::isReady, call::request, () -> {
-            call.cancel("the socket is closed", null);
-            channel.shutdownNow();
-        }));
+        var socket =
+                new SimulatedPeerSocket(process, new StreamEnd(call::sendMessage, call::isReady, call::request, () -> {
+                    call.cancel("the socket is closed", null);
+                    channel.shutdownNow();
+                }));
         call.start(
                 new ClientCall.Listener<>() {
                     private boolean isOpen;

@@ -100,7 +100,8 @@ final class ConnectionAcceptor {
                 slots = new AtomicReferenceArray<>(loops + 1);
                 established.put(hello.getBrokerId(), slots);
             }
-            InboundConnection older = slots.getAndSet(type == ConnectionType.DATA ? hello.getLoop() : loops, connection);
+            InboundConnection older =
+                    slots.getAndSet(type == ConnectionType.DATA ? hello.getLoop() : loops, connection);
             if (older != null) {
                 older.close(replaced);
             }

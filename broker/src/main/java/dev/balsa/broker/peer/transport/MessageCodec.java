@@ -91,12 +91,19 @@ final class MessageCodec {
     private static FrameType writeFields(ByteBuf out, RaftMessage message) {
         return switch (message) {
             case RaftMessage.AppendEntries m -> {
-                out.writeInt(m.term()).writeLong(m.session()).writeLong(m.prevIndex()).writeInt(m.prevTerm())
-                        .writeLong(m.commitIndex()).writeInt(m.entries().size());
+                out.writeInt(m.term())
+                        .writeLong(m.session())
+                        .writeLong(m.prevIndex())
+                        .writeInt(m.prevTerm())
+                        .writeLong(m.commitIndex())
+                        .writeInt(m.entries().size());
                 yield FrameType.APPEND_ENTRIES;
             }
             case RaftMessage.PreVoteRequest m -> {
-                out.writeInt(m.term()).writeInt(m.proposedTerm()).writeLong(m.lastIndex()).writeInt(m.lastTerm());
+                out.writeInt(m.term())
+                        .writeInt(m.proposedTerm())
+                        .writeLong(m.lastIndex())
+                        .writeInt(m.lastTerm());
                 yield FrameType.PRE_VOTE_REQUEST;
             }
             case RaftMessage.PreVoteResponse m -> {
@@ -104,7 +111,10 @@ final class MessageCodec {
                 yield FrameType.PRE_VOTE_RESPONSE;
             }
             case RaftMessage.RequestVote m -> {
-                out.writeInt(m.term()).writeLong(m.lastIndex()).writeInt(m.lastTerm()).writeBoolean(m.transfer());
+                out.writeInt(m.term())
+                        .writeLong(m.lastIndex())
+                        .writeInt(m.lastTerm())
+                        .writeBoolean(m.transfer());
                 yield FrameType.REQUEST_VOTE;
             }
             case RaftMessage.VoteResponse m -> {
@@ -112,11 +122,19 @@ final class MessageCodec {
                 yield FrameType.VOTE_RESPONSE;
             }
             case RaftMessage.AppendAccepted m -> {
-                out.writeInt(m.term()).writeLong(m.session()).writeLong(m.durableIndex()).writeBoolean(m.hasReaders());
+                out.writeInt(m.term())
+                        .writeLong(m.session())
+                        .writeLong(m.durableIndex())
+                        .writeBoolean(m.hasReaders());
                 yield FrameType.APPEND_ACCEPTED;
             }
             case RaftMessage.AppendRejected m -> {
-                out.writeInt(m.term()).writeLong(m.session()).writeLong(m.rejectedPrevIndex()).writeInt(m.conflictTerm()).writeLong(m.conflictIndex()).writeLong(m.lastIndex());
+                out.writeInt(m.term())
+                        .writeLong(m.session())
+                        .writeLong(m.rejectedPrevIndex())
+                        .writeInt(m.conflictTerm())
+                        .writeLong(m.conflictIndex())
+                        .writeLong(m.lastIndex());
                 yield FrameType.APPEND_REJECTED;
             }
             case RaftMessage.SnapshotProgress m -> {
@@ -158,7 +176,9 @@ final class MessageCodec {
                 yield FrameType.TIMEOUT_NOW;
             }
             case RaftMessage.LeaderHint m -> {
-                writeUuid(out.writeInt(m.term()).writeInt(m.leader().brokerId()), m.leader().incarnation());
+                writeUuid(
+                        out.writeInt(m.term()).writeInt(m.leader().brokerId()),
+                        m.leader().incarnation());
                 yield FrameType.LEADER_HINT;
             }
             case RaftMessage.InstallSnapshot m -> {
@@ -178,14 +198,20 @@ final class MessageCodec {
 
     private static RaftMessage readFields(FrameType type, ByteBuf in) throws MalformedFrameException {
         return switch (type) {
-            case APPEND_ENTRIES -> new RaftMessage.AppendEntries(
-                    in.readInt(), in.readLong(), in.readLong(), in.readInt(), in.readLong(), List.of());
-            case PRE_VOTE_REQUEST -> new RaftMessage.PreVoteRequest(in.readInt(), in.readInt(), in.readLong(), in.readInt());
+            case APPEND_ENTRIES ->
+                new RaftMessage.AppendEntries(
+                        in.readInt(), in.readLong(), in.readLong(), in.readInt(), in.readLong(), List.of());
+            case PRE_VOTE_REQUEST ->
+                new RaftMessage.PreVoteRequest(in.readInt(), in.readInt(), in.readLong(), in.readInt());
             case PRE_VOTE_RESPONSE -> new RaftMessage.PreVoteResponse(in.readInt(), in.readInt(), in.readBoolean());
-            case REQUEST_VOTE -> new RaftMessage.RequestVote(in.readInt(), in.readLong(), in.readInt(), in.readBoolean());
+            case REQUEST_VOTE ->
+                new RaftMessage.RequestVote(in.readInt(), in.readLong(), in.readInt(), in.readBoolean());
             case VOTE_RESPONSE -> new RaftMessage.VoteResponse(in.readInt(), in.readBoolean());
-            case APPEND_ACCEPTED -> new RaftMessage.AppendAccepted(in.readInt(), in.readLong(), in.readLong(), in.readBoolean());
-            case APPEND_REJECTED -> new RaftMessage.AppendRejected(in.readInt(), in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong());
+            case APPEND_ACCEPTED ->
+                new RaftMessage.AppendAccepted(in.readInt(), in.readLong(), in.readLong(), in.readBoolean());
+            case APPEND_REJECTED ->
+                new RaftMessage.AppendRejected(
+                        in.readInt(), in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong());
             case SNAPSHOT_PROGRESS -> new RaftMessage.SnapshotProgress(in.readInt(), in.readLong(), in.readLong());
             case OBSERVER_HELLO -> new RaftMessage.ObserverHello(in.readInt(), in.readLong(), in.readInt());
             case WAKE -> new RaftMessage.Wake(in.readInt(), in.readLong(), in.readLong());
@@ -213,8 +239,11 @@ final class MessageCodec {
     }
 
     private static void writeHeartbeatResponse(ByteBuf out, RaftMessage.HeartbeatResponse response) {
-        out.writeInt(response.term()).writeLong(response.round()).writeLong(response.durableIndex())
-                .writeByte(response.disk().code()).writeBoolean(response.hasReaders());
+        out.writeInt(response.term())
+                .writeLong(response.round())
+                .writeLong(response.durableIndex())
+                .writeByte(response.disk().code())
+                .writeBoolean(response.hasReaders());
     }
 
     private static RaftMessage.HeartbeatResponse readHeartbeatResponse(ByteBuf in) {
@@ -245,8 +274,11 @@ final class MessageCodec {
     private static void writeCommits(ByteBuf out, List<RaftMessage.CommitNotice> commits) {
         out.writeInt(commits.size());
         for (RaftMessage.CommitNotice notice : commits) {
-            out.writeLong(notice.group().value()).writeInt(notice.term()).writeLong(notice.commitIndex())
-                    .writeLong(notice.matchIndex()).writeBoolean(notice.hasWaitingClients());
+            out.writeLong(notice.group().value())
+                    .writeInt(notice.term())
+                    .writeLong(notice.commitIndex())
+                    .writeLong(notice.matchIndex())
+                    .writeBoolean(notice.hasWaitingClients());
         }
     }
 

@@ -179,6 +179,5 @@ final class NettyPeerSocket extends PeerSocket {
         public void channelInactive(ChannelHandlerContext context) {
             failLater(closedByPeer());
         }
-
     }
 }

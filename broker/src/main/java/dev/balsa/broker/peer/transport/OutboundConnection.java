@@ -316,7 +316,8 @@ final class OutboundConnection implements PeerSocket.Listener {
     }
 
     private String name() {
-        boolean isOneOfSeveral = type == ConnectionType.DATA && dependencies.channels().loops() > 1;
+        boolean isOneOfSeveral =
+                type == ConnectionType.DATA && dependencies.channels().loops() > 1;
         return type + " connection" + (isOneOfSeveral ? " of event loop " + loop : "") + " to broker " + peerId;
     }
 

@@ -88,7 +88,8 @@ final class ProtocolSwitch extends ChannelInboundHandlerAdapter {
         channel.pipeline().addLast(this);
         listener.channel().eventLoop().register(channel).addListener(result -> {
             if (result.isSuccess()) {
-                timeout = channel.eventLoop().schedule(this::abort, port.timeout().toNanos(), TimeUnit.NANOSECONDS);
+                timeout =
+                        channel.eventLoop().schedule(this::abort, port.timeout().toNanos(), TimeUnit.NANOSECONDS);
                 listener.channel().closeFuture().addListener(onListenerClosed);
                 channel.closeFuture().addListener(_ -> stopWatching());
             }
@@ -140,7 +141,9 @@ final class ProtocolSwitch extends ChannelInboundHandlerAdapter {
         accepted.attach(channel);
         context.pipeline().remove(this);
         if (lacksTls) {
-            FrameCodec.reject(accepted, Status.fromCodeValue(ErrorReason.TLS_REQUIRED.code().value()));
+            FrameCodec.reject(
+                    accepted,
+                    Status.fromCodeValue(ErrorReason.TLS_REQUIRED.code().value()));
         } else {
             port.raft().accept(accepted);
         }

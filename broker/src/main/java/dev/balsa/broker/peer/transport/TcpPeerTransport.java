@@ -73,7 +73,9 @@ public final class TcpPeerTransport implements PeerTransport, LinkMonitor.Peers 
                 counters,
                 new QueuedLargeEntries(),
                 new Semaphore(EntryAssembler.MAX_LARGE_ENTRIES),
-                Stream.generate(() -> new SharedPayloads(counters)).limit(channels.loops() + 1L).toList(),
+                Stream.generate(() -> new SharedPayloads(counters))
+                        .limit(channels.loops() + 1L)
+                        .toList(),
                 scheduler);
         leaderships.addListener(this::onLeaderChange);
     }

@@ -93,6 +93,7 @@ class ReplicaLifecycleTest {
     private final MemoryStateStore memory = new MemoryStateStore();
     private StoredImage images = TestState.image(memory, SELF);
     private final ConcurrentLinkedQueue<Runnable> work = new ConcurrentLinkedQueue<>();
+
     @AutoClose("shutdownNow")
     private final ScheduledExecutorService loopThread = Executors.newSingleThreadScheduledExecutor();
 
@@ -114,7 +115,8 @@ class ReplicaLifecycleTest {
                     new NioFileIo(),
                     List.of(directory),
                     new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)));
-            host = MultiRaftHost.sharing(List.of(loopThread),
+            host = MultiRaftHost.sharing(
+                    List.of(loopThread),
                     HostSettings.DEFAULT,
                     new HostDependencies(
                             logs,

@@ -125,11 +125,19 @@ class DisconnectReasonTest {
     @Test
     void aStartingNodeIsNotDead() throws Exception {
         var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        Server server = PeerListeners.builder(address, null, WrongPortLog.silent(), TestBroker.LONG_TIMEOUTS, loops, Runnable::run, TcpPeerTransport::reject)
+        Server server = PeerListeners.builder(
+                        address,
+                        null,
+                        WrongPortLog.silent(),
+                        TestBroker.LONG_TIMEOUTS,
+                        loops,
+                        Runnable::run,
+                        TcpPeerTransport::reject)
                 .build()
                 .start();
         try {
-            assertEquals(Status.Code.UNIMPLEMENTED, connect(server.getPort()).join().getCode());
+            assertEquals(
+                    Status.Code.UNIMPLEMENTED, connect(server.getPort()).join().getCode());
         } finally {
             server.shutdownNow();
         }

@@ -38,7 +38,8 @@ class DiscoveryServiceTest {
                     .getStatus();
 
             assertEquals(Status.Code.FAILED_PRECONDITION, status.getCode());
-            assertTrue(String.valueOf(status.getDescription()).contains("protocol versions 11 to 11"), status.toString());
+            assertTrue(
+                    String.valueOf(status.getDescription()).contains("protocol versions 11 to 11"), status.toString());
         } finally {
             channel.shutdownNow();
             server.shutdownNow();

@@ -200,12 +200,16 @@ class FrameDecoderTest {
         byte[] replacement = switch (random.nextInt(5)) {
             case 0 -> new byte[] {(byte) (bytes[at] ^ (1 << random.nextInt(8)))};
             case 1 -> ByteBuffer.allocate(4).putInt(random.nextInt(MAX_BYTES)).array();
-            case 2 -> ByteBuffer.allocate(4).putInt(random.nextBoolean() ? -1 : Integer.MAX_VALUE).array();
+            case 2 ->
+                ByteBuffer.allocate(4)
+                        .putInt(random.nextBoolean() ? -1 : Integer.MAX_VALUE)
+                        .array();
             case 3 -> join(header(noise.length, FrameType.values()[random.nextInt(FrameType.values().length)]), noise);
             default -> noise;
         };
         int removed = random.nextInt(4) == 0 ? random.nextInt(20) : replacement.length;
-        return join(join(head, replacement), Arrays.copyOfRange(bytes, Math.min(bytes.length, at + removed), bytes.length));
+        return join(
+                join(head, replacement), Arrays.copyOfRange(bytes, Math.min(bytes.length, at + removed), bytes.length));
     }
 
     private List<GroupMessage> randomMessages() {
@@ -242,7 +246,8 @@ class FrameDecoderTest {
         List<Frame> frames = new ArrayList<>();
         int maxPiece = Math.max(bytes.length / 1_000, 1 << random.nextInt(16));
         for (int at = 0; at < bytes.length; ) {
-            ByteBuf piece = Unpooled.wrappedBuffer(bytes, at, Math.min(bytes.length - at, 1 + random.nextInt(maxPiece)));
+            ByteBuf piece =
+                    Unpooled.wrappedBuffer(bytes, at, Math.min(bytes.length - at, 1 + random.nextInt(maxPiece)));
             at += piece.readableBytes();
             for (Frame frame = decoder.next(piece); frame != null; frame = decoder.next(piece)) {
                 frames.add(frame);
@@ -263,7 +268,12 @@ class FrameDecoderTest {
             return message;
         }
         var head = new RaftMessage.AppendEntries(
-                append.term(), append.session(), append.prevIndex(), append.prevTerm(), append.commitIndex(), List.of());
+                append.term(),
+                append.session(),
+                append.prevIndex(),
+                append.prevTerm(),
+                append.commitIndex(),
+                List.of());
         return List.of(
                 new GroupMessage(message.group(), message.from(), message.logId(), message.to(), head),
                 append.entries().stream()
@@ -282,15 +292,22 @@ class FrameDecoderTest {
     }
 
     static byte[] header(int length, FrameType type) {
-        return ByteBuffer.allocate(FrameType.HEADER_BYTES).putInt(length).put((byte) type.code()).array();
+        return ByteBuffer.allocate(FrameType.HEADER_BYTES)
+                .putInt(length)
+                .put((byte) type.code())
+                .array();
     }
 
     static byte[] withPreface(byte[] bytes) {
-        return join(ByteBuffer.allocate(Integer.BYTES).putInt(FrameCodec.PREFACE).array(), bytes);
+        return join(
+                ByteBuffer.allocate(Integer.BYTES).putInt(FrameCodec.PREFACE).array(), bytes);
     }
 
     private static byte[] join(byte[] first, byte[] second) {
-        return ByteBuffer.allocate(first.length + second.length).put(first).put(second).array();
+        return ByteBuffer.allocate(first.length + second.length)
+                .put(first)
+                .put(second)
+                .array();
     }
 
     private static long allocatedBytes() {

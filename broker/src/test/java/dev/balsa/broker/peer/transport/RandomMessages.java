@@ -34,7 +34,12 @@ final class RandomMessages {
     }
 
     GroupMessage group(ReplicaId from, ReplicaId to) {
-        return new GroupMessage(new RaftGroupId(index()), from, random.nextBoolean() ? 0 : random.nextLong(), to, message(random.nextInt(KINDS)));
+        return new GroupMessage(
+                new RaftGroupId(index()),
+                from,
+                random.nextBoolean() ? 0 : random.nextLong(),
+                to,
+                message(random.nextInt(KINDS)));
     }
 
     RaftMessage message(int kind) {

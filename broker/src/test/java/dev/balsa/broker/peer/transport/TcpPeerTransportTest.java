@@ -206,8 +206,8 @@ class TcpPeerTransportTest {
         TestBroker one = broker(1);
         TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.LONG_TIMEOUTS);
         TestBroker.connect(one, stranger);
-        await().until(() -> one.counters().rejectedHandshakes() > 0
-                && stranger.counters().rejectedHandshakes() > 0);
+        await().until(() ->
+                one.counters().rejectedHandshakes() > 0 && stranger.counters().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
         assertEquals(0, one.refused.get(), "it is not dead");
         one.send(stranger, heartbeat(1));
@@ -260,7 +260,8 @@ class TcpPeerTransportTest {
 
         one.send(two, heartbeat(1));
         await("the control connection is unaffected")
-                .until(() -> two.received.stream().anyMatch(message -> message.message().equals(heartbeat(1))));
+                .until(() -> two.received.stream()
+                        .anyMatch(message -> message.message().equals(heartbeat(1))));
         assertTrue(
                 two.received.size() * (64 << 10) <= 3 * small.receiveWindowBytes(),
                 two.received.size() + " messages wait");
@@ -546,7 +547,9 @@ class TcpPeerTransportTest {
                 .with(TransportSettings::messageMaxBytes, 2 << 20)
                 .with(TransportSettings::receiveWindowBytes, 256 << 10)
                 .with(TransportSettings::reconnectMin, reconnectPause)
-                .with(TransportSettings::reconnectMax, reconnectPause.compareTo(usual.reconnectMax()) > 0 ? reconnectPause : usual.reconnectMax())
+                .with(
+                        TransportSettings::reconnectMax,
+                        reconnectPause.compareTo(usual.reconnectMax()) > 0 ? reconnectPause : usual.reconnectMax())
                 .build();
     }
 }

@@ -81,8 +81,8 @@ final class TestBroker implements PeerListener, AutoCloseable {
     }
 
     TestBroker(int id, int port, String cluster, TransportSettings settings, int raftLoops, @Nullable PeerTls tls) {
-        this.channels =
-                new NettyRaftChannels(settings, raftLoops, loops, tls == null ? ChannelSecurity.PLAINTEXT : tls.channels());
+        this.channels = new NettyRaftChannels(
+                settings, raftLoops, loops, tls == null ? ChannelSecurity.PLAINTEXT : tls.channels());
         this.id = id;
         this.identity = new PeerIdentity(cluster, id, new UUID(id, 100L + id));
         this.leaderships = new LeadershipTable(id, 1_000_000);
@@ -91,7 +91,9 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 () -> Map.copyOf(addresses),
                 ((PeerAdmission) _ -> true).withMaxBatchBytes(MAX_BATCH_BYTES),
                 leaderships,
-                channels, routes, () -> isPaused,
+                channels,
+                routes,
+                () -> isPaused,
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().factory()),
                 settings,
@@ -99,7 +101,8 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 new Random(id));
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         try {
-            server = PeerListeners.builder(address, tls, WrongPortLog.silent(), settings, loops, Runnable::run, transport.start(this))
+            server = PeerListeners.builder(
+                            address, tls, WrongPortLog.silent(), settings, loops, Runnable::run, transport.start(this))
                     .build()
                     .start();
         } catch (IOException e) {
