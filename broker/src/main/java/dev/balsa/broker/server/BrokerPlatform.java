@@ -50,7 +50,7 @@ public interface BrokerPlatform {
     StateStore state(FileIo files, Path directory, HeapBudget heap) throws IOException;
 
     /**
-     * @param channels created by this platform's network; the event loops run on its threads, so close it after the host
+     * @param channels from this platform's network; the event loops run on its threads, so close it after the host
      */
     MultiRaftHost host(HostSettings settings, HostDependencies dependencies, RaftChannels channels);
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares the peer port between gRPC and Raft connections. It terminates TLS, and looks at the first byte of a
- * connection before the gRPC server learns of it. There is one for each connection, and it runs on the listener's thread.
+ * connection before the gRPC server learns of it. Each connection has one, which runs on the listener's thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed channel operation closes the connection.
 final class ProtocolSwitch extends ChannelInboundHandlerAdapter {
