@@ -46,7 +46,7 @@ record RoutedSocket(PeerSocket socket, String target, String nextHop) {
                 listener.onWritable();
             }
 
-            /** Hides why a detour was lost. A reset would pass for a crash of the target, which starts elections. */
+            // Hides why a detour was lost. A reset would pass for a crash of the target, which starts elections.
             @Override
             public void onClosed(Status status) {
                 listener.onClosed(
