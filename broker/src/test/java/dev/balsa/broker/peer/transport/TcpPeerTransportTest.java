@@ -309,20 +309,20 @@ class TcpPeerTransportTest {
         assertEquals(1, leader.counters().droppedQueueFull(), "it takes no more memory");
 
         for (TestBroker peer : peers) {
-            peer.consumeAll();
-            await().until(() -> peer.received.size() == 2);
+            peer.isPaused = false;
+            peer.transport.resume();
+            await().until(() -> peer.received.size() == 1);
         }
         leader.send(peers.getLast(), append(101, bytes), append(102, bytes));
         assertEquals(1, leader.counters().droppedQueueFull(), "sent entries are released");
     }
 
+    /** The peer reads nothing after the handshake, so the kernel's buffers stay smaller than a large entry. */
     private TestBroker stalledPeer(TestBroker leader, int id) {
         TestBroker peer = broker(id);
-        peer.consumesImmediately = false;
         leader.addPeer(peer);
         awaitConnected(leader, peer);
-        leader.send(peer, append(1, TestBroker.LONG_TIMEOUTS.receiveWindowBytes()));
-        await().pollInterval(Duration.ofMillis(5)).until(() -> !peer.unconsumed.isEmpty());
+        peer.isPaused = true;
         return peer;
     }
 
