@@ -73,9 +73,9 @@ public final class DataDirectory implements AutoCloseable {
                     && incarnation.equals(other.incarnation);
         }
 
-        /** The owner id in every journal block, which exposes blocks from another directory. */
-        public long journalOwner() {
-            return directory.getMostSignificantBits() ^ directory.getLeastSignificantBits();
+        /** The owner id in every block of a journal, which exposes blocks from another journal or directory. */
+        public long journalOwner(int journal) {
+            return directory.getMostSignificantBits() ^ directory.getLeastSignificantBits() ^ ((long) journal << 32);
         }
     }
 

@@ -14,7 +14,7 @@ final class IdentityFile {
      * Format version of the whole directory, raised with every incompatible change. Files also carry their own
      * versions, so that one copied from another version is detected.
      */
-    static final int VERSION = 12;
+    static final int VERSION = 13;
 
     static final int MAX_BYTES = 1 << 20;
 

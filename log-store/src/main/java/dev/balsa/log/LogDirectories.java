@@ -5,6 +5,7 @@ import dev.balsa.log.io.FileIo;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.segment.SegmentInspection;
+import dev.balsa.log.store.DirectoryStore;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -25,22 +26,23 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A broker's logs across all its data directories. A new replica goes to the directory with the fewest, as in Kafka,
- * and stays there. Each directory has its own journal and threads; they share the background scheduler and the memory
+ * and stays there. Each directory has its own journals and threads; they share the background scheduler and the memory
  * and open-file limits.
  */
 public final class LogDirectories implements LogStore {
-    private final List<JournaledLogStore> stores;
+    private final List<DirectoryStore> stores;
     private final BackgroundScheduler scheduler;
     private final KeptLogs keptLogs;
     private final RebuildMarks rebuildMarks;
     private final Object placementLock = new Object();
 
     /** @param stores the one with the metadata group first */
-    LogDirectories(FileIo io, List<JournaledLogStore> stores, BackgroundScheduler scheduler) throws IOException {
+    LogDirectories(FileIo io, List<DirectoryStore> stores, BackgroundScheduler scheduler) throws IOException {
         this.scheduler = scheduler;
         this.stores = List.copyOf(stores);
         this.keptLogs = new KeptLogs(
@@ -52,7 +54,7 @@ public final class LogDirectories implements LogStore {
         requireDistinct(this.stores);
     }
 
-    private static StoreLayout layoutOf(JournaledLogStore store) {
+    private static StoreLayout layoutOf(DirectoryStore store) {
         return new StoreLayout(store.directory());
     }
 
@@ -66,8 +68,8 @@ public final class LogDirectories implements LogStore {
      */
     public static LogDirectories open(FileIo io, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings share = settings.shareOf(directories.size());
-        share.requireFileDescriptors(io, directories.size());
-        List<JournaledLogStore> stores = new ArrayList<>();
+        share.requireFileDescriptors(io, directories.size(), /* journals= */ 1);
+        List<DirectoryStore> stores = new ArrayList<>();
         BackgroundScheduler scheduler = new BackgroundScheduler(System::nanoTime);
         List<Throwable> failures = recover(io, directories, share, scheduler, stores);
         try {
@@ -92,15 +94,15 @@ public final class LogDirectories implements LogStore {
     public static LogDirectories stepped(
             FileIo io, List<Path> directories, LogStoreSettings settings, MonotonicClock clock) throws IOException {
         LogStoreSettings share = settings.shareOf(directories.size());
-        List<JournaledLogStore> stores = new ArrayList<>();
+        List<DirectoryStore> stores = new ArrayList<>();
         BackgroundScheduler scheduler = new BackgroundScheduler(clock);
         for (Path directory : directories) {
-            stores.add(JournaledLogStore.openManual(io, directory, share, clock, scheduler));
+            stores.add(DirectoryStore.openManual(io, directory, share, clock, scheduler));
         }
         return new LogDirectories(io, stores, scheduler);
     }
 
-    private static void closeAfter(IOException failure, List<JournaledLogStore> stores) {
+    private static void closeAfter(IOException failure, List<DirectoryStore> stores) {
         try {
             closeAll(stores);
         } catch (IOException e) {
@@ -114,17 +116,17 @@ public final class LogDirectories implements LogStore {
             List<Path> directories,
             LogStoreSettings settings,
             BackgroundScheduler scheduler,
-            List<JournaledLogStore> opened) {
-        List<Future<JournaledLogStore>> recoveries;
+            List<DirectoryStore> opened) {
+        List<Future<DirectoryStore>> recoveries;
         // Closing the executor waits for all recoveries, so none outlives its directory lock.
         try (ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("balsa-recover-", 0).factory())) {
             recoveries = directories.stream()
-                    .map(directory -> threads.submit(() -> JournaledLogStore.open(io, directory, settings, scheduler)))
+                    .map(directory -> threads.submit(() -> DirectoryStore.open(io, directory, settings, scheduler)))
                     .toList();
         }
         List<Throwable> failures = new ArrayList<>();
-        for (Future<JournaledLogStore> recovery : recoveries) {
+        for (Future<DirectoryStore> recovery : recoveries) {
             switch (recovery.state()) {
                 case SUCCESS -> opened.add(recovery.resultNow());
                 case FAILED -> failures.add(recovery.exceptionNow());
@@ -135,12 +137,12 @@ public final class LogDirectories implements LogStore {
     }
 
     /** Rejects duplicate replicas: the stale copy lacks later votes and entries, and cannot be identified. */
-    private static void requireDistinct(List<JournaledLogStore> stores) throws IOException {
-        Map<RaftGroupId, JournaledLogStore> owners = new TreeMap<>();
-        for (JournaledLogStore store : stores) {
+    private static void requireDistinct(List<DirectoryStore> stores) throws IOException {
+        Map<RaftGroupId, DirectoryStore> owners = new TreeMap<>();
+        for (DirectoryStore store : stores) {
             for (GroupLog log : store.groups()) {
                 GroupDescriptor descriptor = log.descriptor();
-                JournaledLogStore other = owners.put(descriptor.group(), store);
+                DirectoryStore other = owners.put(descriptor.group(), store);
                 if (other != null) {
                     throw new IOException(
                             "the replica of " + descriptor.topic() + "-" + descriptor.partition() + " ("
@@ -160,7 +162,7 @@ public final class LogDirectories implements LogStore {
 
     /** The entries that are queued, or not in a segment yet. */
     public long heapBytes() {
-        return stores.stream().mapToLong(JournaledLogStore::heapBytes).sum();
+        return stores.stream().mapToLong(DirectoryStore::heapBytes).sum();
     }
 
     /** Applies backpressure so that {@link #heapBytes} stays near this. The settings still bound it. */
@@ -181,7 +183,28 @@ public final class LogDirectories implements LogStore {
         return scheduler;
     }
 
-    List<JournaledLogStore> stores() {
+    /** The journals of all directories. */
+    public List<JournalStatus> journalStatuses() {
+        return stores.stream().flatMap(store -> store.journals().stream()).toList();
+    }
+
+    /**
+     * Returns a value for each journal, such as its position. A journal keeps its place in the list when journals are
+     * added: the first journals of all directories come first, then the second ones, and so on. A directory that has
+     * fewer than another contributes 0 for those that it lacks.
+     */
+    public List<Long> perJournal(ToLongFunction<JournalStatus> value) {
+        int most = stores.stream().mapToInt(store -> store.stores().size()).max().orElseThrow();
+        List<Long> values = new ArrayList<>();
+        for (int number = 0; number < most; number++) {
+            for (DirectoryStore store : stores) {
+                values.add(number < store.stores().size() ? value.applyAsLong(store.stores().get(number)) : 0);
+            }
+        }
+        return values;
+    }
+
+    List<DirectoryStore> stores() {
         return stores;
     }
 
@@ -196,16 +219,16 @@ public final class LogDirectories implements LogStore {
     @Override
     public List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException {
         synchronized (placementLock) {
-            Map<JournaledLogStore, List<GroupDescriptor>> assignments = new LinkedHashMap<>();
+            Map<DirectoryStore, List<GroupDescriptor>> assignments = new LinkedHashMap<>();
             stores.forEach(store -> assignments.put(store, new ArrayList<>()));
             for (GroupDescriptor descriptor : descriptors) {
                 // A retry after a partial failure must reuse the existing replica, not create a second one.
-                JournaledLogStore existing = storeOf(descriptor.group());
-                JournaledLogStore store = existing == null ? chooseStore(descriptor, assignments) : existing;
+                DirectoryStore existing = storeOf(descriptor.group());
+                DirectoryStore store = existing == null ? chooseStore(descriptor, assignments) : existing;
                 Objects.requireNonNull(assignments.get(store)).add(descriptor);
             }
             Map<RaftGroupId, GroupLog> created = new TreeMap<>();
-            for (Map.Entry<JournaledLogStore, List<GroupDescriptor>> entry : assignments.entrySet()) {
+            for (Map.Entry<DirectoryStore, List<GroupDescriptor>> entry : assignments.entrySet()) {
                 for (GroupLog log : entry.getKey().create(entry.getValue())) {
                     created.put(log.descriptor().group(), log);
                 }
@@ -216,12 +239,12 @@ public final class LogDirectories implements LogStore {
         }
     }
 
-    private JournaledLogStore chooseStore(
-            GroupDescriptor descriptor, Map<JournaledLogStore, List<GroupDescriptor>> assignments) {
+    private DirectoryStore chooseStore(
+            GroupDescriptor descriptor, Map<DirectoryStore, List<GroupDescriptor>> assignments) {
         if (descriptor.group().equals(RaftGroupId.METADATA)) {
             return stores.getFirst();
         }
-        List<JournaledLogStore> writable = stores.stream()
+        List<DirectoryStore> writable = stores.stream()
                 .filter(store -> store.health().compareTo(StoreHealth.READ_ONLY) < 0)
                 .toList();
         return (writable.isEmpty() ? stores : writable)
@@ -231,8 +254,8 @@ public final class LogDirectories implements LogStore {
                         .orElseThrow();
     }
 
-    private @Nullable JournaledLogStore storeOf(RaftGroupId group) {
-        for (JournaledLogStore store : stores) {
+    private @Nullable DirectoryStore storeOf(RaftGroupId group) {
+        for (DirectoryStore store : stores) {
             if (store.log(group) != null) {
                 return store;
             }
@@ -242,7 +265,7 @@ public final class LogDirectories implements LogStore {
 
     @Override
     public void drop(RaftGroupId group) throws IOException {
-        JournaledLogStore store = storeOf(group);
+        DirectoryStore store = storeOf(group);
         if (store != null) {
             store.drop(group);
         }
@@ -250,7 +273,11 @@ public final class LogDirectories implements LogStore {
 
     @Override
     public List<LogJournal> journals() {
-        return List.copyOf(stores);
+        return List.copyOf(journalsOf(stores));
+    }
+
+    private static List<JournaledLogStore> journalsOf(List<DirectoryStore> stores) {
+        return stores.stream().flatMap(store -> store.stores().stream()).toList();
     }
 
     @Override
@@ -263,7 +290,7 @@ public final class LogDirectories implements LogStore {
 
     /** Returns null if there is no such group. Thread-safe. */
     public @Nullable PartitionLog log(RaftGroupId group) {
-        JournaledLogStore store = storeOf(group);
+        DirectoryStore store = storeOf(group);
         return store == null ? null : store.log(group);
     }
 
@@ -275,14 +302,14 @@ public final class LogDirectories implements LogStore {
     /** The worst health of any directory. Thread-safe. */
     public StoreHealth health() {
         return stores.stream()
-                .map(JournaledLogStore::health)
+                .map(DirectoryStore::health)
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
     }
 
     /** The cause of a directory failure, or null while all are healthy. One failed directory stops the broker. */
     public @Nullable String failure() {
-        for (JournaledLogStore store : stores) {
+        for (DirectoryStore store : stores) {
             String cause = store.failure();
             if (cause != null) {
                 return stores.size() == 1 ? cause : store.directory() + ": " + cause;
@@ -297,9 +324,9 @@ public final class LogDirectories implements LogStore {
         closeAll(stores);
     }
 
-    private static void closeAll(List<JournaledLogStore> stores) throws IOException {
+    private static void closeAll(List<DirectoryStore> stores) throws IOException {
         IOException failure = null;
-        for (JournaledLogStore store : stores) {
+        for (JournaledLogStore store : journalsOf(stores)) {
             try {
                 store.close();
             } catch (IOException e) {

@@ -6,16 +6,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one open data directory, whose logs share a journal. Logs are created and found through {@link
+ * The state of one open data directory, whose logs share its journals. Logs are created and found through {@link
  * LogDirectories}. Thread-safe; no method does I/O.
  */
 public interface LogDirectory {
     /**
-     * @param usedBytes the size of the logs and of the journal
+     * @param usedBytes the size of the logs and of the journals
      * @param availableBytes what can be written before the directory becomes read-only; {@link Long#MAX_VALUE} if
      *     unknown
      */
@@ -29,6 +28,9 @@ public interface LogDirectory {
     }
 
     Path directory();
+
+    /** A fixed, non-empty list. */
+    List<JournalStatus> journals();
 
     Space space();
 
@@ -45,7 +47,7 @@ public interface LogDirectory {
     /** The size of this directory's logs by topic. */
     Map<String, Long> bytesByTopic();
 
-    /** Indicates which writes the store currently accepts. Cheap enough to call before every write. */
+    /** Indicates which writes the store currently accepts: the worst state of any journal. */
     StoreHealth health();
 
     /** The known corrupt ranges of all logs. */
@@ -53,32 +55,13 @@ public interface LogDirectory {
 
     StoreStats stats();
 
-    /** The smoothed journal fsync latency, or the age of the fsync in flight if greater. */
+    /** The smoothed fsync latency of the slowest journal, or the age of the fsync in flight if greater. */
     long syncNanos();
-
-    /** The duration of the last journal fsync or {@link #probeSync}, or the age of the one in flight if greater. */
-    long latestSyncNanos();
 
     SyncTimes syncTimes();
 
-    /** Whether the last few fsyncs were all slow. */
-    boolean hasSlowSyncs();
-
     /** Makes the replicas decline leadership transfers, for as long as the broker is slower than its peers. */
     void setBrokerSlow(boolean isSlow);
-
-    /**
-     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written.
-     *
-     * @return done once an fsync that started after this call has succeeded; never done if the disk has failed
-     */
-    Future<Void> probeSync();
-
-    /** Returns the number of the last durable journal frame. Only restoring an older copy lowers it. */
-    long journalPosition();
-
-    /** Returns the {@link #journalPosition} that recovery found, before background work appended any frame. */
-    long recoveredJournalPosition();
 
     /** Returns the distinct voter sets that the logs had when the store was opened. */
     Set<List<ReplicaId>> recoveredVoters();

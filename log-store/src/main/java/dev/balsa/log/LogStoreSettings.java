@@ -16,6 +16,7 @@ import java.io.IOException;
  * @param preallocatesJournal whether all journal files are created at startup; otherwise they are added as data arrives
  * @param copyMinLagBytes the lag from which a replica copies committed entries to its segments, bypassing the journal;
  *     0 for never
+ * @param journalCount journals per directory. Each has the files above, and they share the other limits.
  */
 public record LogStoreSettings(
         int journalFileBytes,
@@ -25,7 +26,8 @@ public record LogStoreSettings(
         long memoryBytes,
         long reserveBytes,
         boolean preallocatesJournal,
-        long copyMinLagBytes) {
+        long copyMinLagBytes,
+        JournalCount journalCount) {
     /**
      * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight
      * no-ops, five voters and the longest topic name takes twice as much.
@@ -51,7 +53,7 @@ public record LogStoreSettings(
         }
     }
 
-    /** With a preallocated journal. */
+    /** With one preallocated journal. */
     public LogStoreSettings(
             int journalFileBytes,
             int journalFiles,
@@ -67,7 +69,8 @@ public record LogStoreSettings(
                 memoryBytes,
                 reserveBytes,
                 true,
-                DEFAULT_COPY_MIN_LAG_BYTES);
+                DEFAULT_COPY_MIN_LAG_BYTES,
+                JournalCount.ONE);
     }
 
     /** With a queue of at most 256 MiB, 128 MiB of entries in memory and 64 MiB in reserve. */
@@ -76,11 +79,11 @@ public record LogStoreSettings(
     }
 
     /**
-     * The groups that one directory can hold: a checkpoint copies the state of each, which may take a quarter of the
-     * journal.
+     * The groups that one directory can hold: a checkpoint copies the state of each, which may take a quarter of a
+     * journal. More journals do not raise the limit, since groups never move and may all be in the first.
      */
     public long maxGroups() {
-        return (long) journalFiles * journalFileBytes / 4 / JOURNAL_BYTES_PER_GROUP;
+        return journalBytes() / 4 / JOURNAL_BYTES_PER_GROUP;
     }
 
     public LogStoreSettings withPreallocatedJournal(boolean enabled) {
@@ -92,7 +95,8 @@ public record LogStoreSettings(
                 memoryBytes,
                 reserveBytes,
                 enabled,
-                copyMinLagBytes);
+                copyMinLagBytes,
+                journalCount);
     }
 
     public LogStoreSettings withCopyMinLagBytes(long bytes) {
@@ -104,7 +108,26 @@ public record LogStoreSettings(
                 memoryBytes,
                 reserveBytes,
                 preallocatesJournal,
-                bytes);
+                bytes,
+                journalCount);
+    }
+
+    public LogStoreSettings withJournalCount(JournalCount count) {
+        return new LogStoreSettings(
+                journalFileBytes,
+                journalFiles,
+                segments,
+                queueBytes,
+                memoryBytes,
+                reserveBytes,
+                preallocatesJournal,
+                copyMinLagBytes,
+                count);
+    }
+
+    /** The disk space of one journal. */
+    public long journalBytes() {
+        return (long) journalFiles * journalFileBytes;
     }
 
     /** Limit on unfinished copies. They count toward the write queue, and must not congest it by themselves. */
@@ -112,9 +135,9 @@ public record LogStoreSettings(
         return queueBytes / 4;
     }
 
-    /** Limit on dirty segment data; small relative to the journal, which is delayed while a checkpoint flushes it. */
+    /** Limit on a directory's dirty segment data; small relative to a journal, which is delayed while a checkpoint flushes it. */
     public long maxDirtyBytes() {
-        return (long) journalFiles * journalFileBytes / DIRTY_BYTES_DIVISOR;
+        return journalBytes() / DIRTY_BYTES_DIVISOR;
     }
 
     /** Minimum frame size for direct-to-segment writes. */
@@ -143,11 +166,13 @@ public record LogStoreSettings(
                 Math.max(1, memoryBytes / directories),
                 reserveBytes,
                 preallocatesJournal,
-                copyMinLagBytes);
+                copyMinLagBytes,
+                journalCount);
     }
 
     /**
-     * The descriptors that the logs may hold at most: the cached files, or those that await an fsync, and the journals.
+     * The descriptors that the logs may hold at most: the cached files, or those that await an fsync, and the first
+     * journal of each directory. Further journals reduce the files that may await an fsync.
      *
      * @param allowed the limit of the process
      */
@@ -155,9 +180,12 @@ public record LogStoreSettings(
         return Math.max(segments.maxOpenFiles(), allowed / 2) + (long) journalFiles * directories;
     }
 
-    /** @param directories number of directories that the process opens with these settings */
-    public void requireFileDescriptors(FileIo io, int directories) throws IOException {
-        long perDirectory = (long) segments.maxOpenFiles() + journalFiles;
+    /**
+     * @param directories number of directories that the process opens with these settings
+     * @param journals number of journals in each
+     */
+    public void requireFileDescriptors(FileIo io, int directories, int journals) throws IOException {
+        long perDirectory = segments.maxOpenFiles() + (long) journalFiles * journals;
         long needed = perDirectory * directories + OTHER_FILES;
         long allowed = io.maxOpenFiles();
         if (allowed < needed) {

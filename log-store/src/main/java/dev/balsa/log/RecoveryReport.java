@@ -2,6 +2,7 @@ package dev.balsa.log;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Summary of a store's recovery, for the broker's log.
@@ -25,5 +26,17 @@ public record RecoveryReport(
     public RecoveryReport {
         segmentCorruption = List.copyOf(segmentCorruption);
         orphans = List.copyOf(orphans);
+    }
+
+    /** Combines the reports of two journals. */
+    public RecoveryReport merge(RecoveryReport other) {
+        return new RecoveryReport(
+                groups + other.groups,
+                frames + other.frames,
+                tornFrame || other.tornFrame,
+                storedEntries + other.storedEntries,
+                Stream.concat(orphans.stream(), other.orphans.stream()).toList(),
+                journalCorruptions + other.journalCorruptions,
+                Stream.concat(segmentCorruption.stream(), other.segmentCorruption.stream()).toList());
     }
 }

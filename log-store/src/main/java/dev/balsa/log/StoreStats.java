@@ -6,7 +6,7 @@ package dev.balsa.log;
  * @param frames journal frames written, one fsync each
  * @param bodyBytes record bytes in those frames
  * @param writtenBytes journal bytes written, including block headers and padding
- * @param journalFill fraction of the journal's capacity that holds live frames
+ * @param journalFill fraction of the fullest journal's capacity that holds live frames
  * @param journalFiles journal files, including spares
  * @param checkpoints checkpoints completed
  * @param journalWaits times that writes waited for a free file or for memory
@@ -28,4 +28,21 @@ public record StoreStats(
         long memoryBytes,
         long scrubbedBytes,
         long scrubPasses,
-        long copiedBytes) {}
+        long copiedBytes) {
+    /** Combines two journals of a directory, which share the queued bytes and the bytes in memory. */
+    public StoreStats merge(StoreStats other) {
+        return new StoreStats(
+                frames + other.frames,
+                bodyBytes + other.bodyBytes,
+                writtenBytes + other.writtenBytes,
+                Math.max(journalFill, other.journalFill),
+                journalFiles + other.journalFiles,
+                checkpoints + other.checkpoints,
+                journalWaits + other.journalWaits,
+                other.queuedBytes,
+                other.memoryBytes,
+                scrubbedBytes + other.scrubbedBytes,
+                Math.min(scrubPasses, other.scrubPasses),
+                copiedBytes + other.copiedBytes);
+    }
+}

@@ -49,7 +49,7 @@ class DirectorySetTest {
         String text = new String(disk.content(A.resolve("balsa.properties")), StandardCharsets.UTF_8);
         assertEquals("""
                 # Identity of a Balsa data directory. Written once when it was formatted; never edit or copy it.
-                version=12
+                version=13
                 cluster.id=c1
                 broker.id=4
                 incarnation=00000000-0000-0001-0000-000000000002
@@ -57,7 +57,7 @@ class DirectorySetTest {
                 """, text.substring(0, text.indexOf("checksum=")));
         try (DirectorySet open = DirectorySet.open(disk, List.of(A))) {
             assertEquals(BROKER, open.identity());
-            assertEquals(3, open.identity().journalOwner(), "the halves of the incarnation");
+            assertEquals(3, open.identity().journalOwner(0), "the halves of the incarnation");
         }
     }
 

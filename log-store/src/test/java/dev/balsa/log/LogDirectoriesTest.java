@@ -11,7 +11,7 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.schedule.BackgroundScheduler;
-import dev.balsa.log.store.JournaledLogStore;
+import dev.balsa.log.store.DirectoryStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.HardState;
@@ -57,9 +57,9 @@ class LogDirectoriesTest {
 
     /** Opens manually stepped stores, which work only during blocking calls. */
     private LogDirectories open() throws IOException {
-        List<JournaledLogStore> stores = new ArrayList<>();
+        List<DirectoryStore> stores = new ArrayList<>();
         for (Path path : ALL) {
-            stores.add(JournaledLogStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos));
+            stores.add(DirectoryStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos, new BackgroundScheduler(() -> nowNanos)));
         }
         LogDirectories opened = new LogDirectories(disk, stores, new BackgroundScheduler(() -> nowNanos));
         open = opened;
@@ -77,7 +77,7 @@ class LogDirectoriesTest {
     private static Path directoryOf(LogDirectories logs, long group) {
         List<Path> directories = logs.stores().stream()
                 .filter(store -> store.log(new RaftGroupId(group)) != null)
-                .map(JournaledLogStore::directory)
+                .map(DirectoryStore::directory)
                 .toList();
         assertEquals(1, directories.size(), "directories of " + group + ": " + directories);
         return directories.getFirst();
@@ -95,7 +95,7 @@ class LogDirectoriesTest {
                 created.stream().map(log -> log.descriptor().group().value()).toList());
         assertEquals(
                 List.of(2, 2, 2),
-                logs.stores().stream().map(JournaledLogStore::groupCount).toList());
+                logs.stores().stream().map(DirectoryStore::groupCount).toList());
         for (long dropped : new long[] {5, 8}) {
             // The directory that loses replicas is refilled first.
             logs.drop(new RaftGroupId(dropped));
@@ -104,7 +104,7 @@ class LogDirectoriesTest {
         logs.create(descriptors(10, 11));
         assertEquals(
                 List.of(2, 2, 2),
-                logs.stores().stream().map(JournaledLogStore::groupCount).toList());
+                logs.stores().stream().map(DirectoryStore::groupCount).toList());
     }
 
     @Test
@@ -167,7 +167,7 @@ class LogDirectoriesTest {
                                     List.of(TestEntries.data(1, 1, 0, 1, 1, 100, new SplittableRandom(1))),
                                     List.of()));
         }
-        logs.stores().get(1).stepJournal();
+        logs.stores().get(1).stores().getFirst().stepJournal();
         assertEquals(
                 List.of(0L, 1L, 0L),
                 listeners.stream().map(listener -> listener.durableTicket).toList());
@@ -215,7 +215,7 @@ class LogDirectoriesTest {
         logs.journalOf(log)
                 .openWriter(listener)
                 .append(log, new Persist(1, 0, new HardState(2, StoreFixture.SELF), List.of(), List.of()));
-        logs.stores().get(1).stepJournal();
+        logs.stores().get(1).stores().getFirst().stepJournal();
         assertEquals(1, listener.failures.size());
         assertEquals(StoreHealth.FAILED, logs.health());
         String failure = String.valueOf(logs.failure());

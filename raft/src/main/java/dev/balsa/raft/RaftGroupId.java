@@ -13,6 +13,11 @@ public record RaftGroupId(long value) implements Comparable<RaftGroupId> {
         }
     }
 
+    /** Assigns the group to one of {@code count} event loops or journals, and returns its number, from 0. */
+    public int shard(int count) {
+        return Math.floorMod(Long.hashCode(value), count);
+    }
+
     @Override
     public int compareTo(RaftGroupId other) {
         return Long.compare(value, other.value);

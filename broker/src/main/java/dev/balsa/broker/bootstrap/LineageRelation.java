@@ -62,10 +62,10 @@ sealed interface LineageRelation {
                 == lastStart(lineage).getNumber();
     }
 
-    /** Returns whether every journal is at least at the required position. */
+    /** Returns whether every journal is at least at the required position. One not yet added is at 0. */
     static boolean reaches(List<Long> positions, List<Long> required) {
-        return positions.size() == required.size()
-                && IntStream.range(0, required.size()).allMatch(i -> positions.get(i) >= required.get(i));
+        return IntStream.range(0, required.size())
+                .allMatch(i -> (i < positions.size() ? positions.get(i) : 0) >= required.get(i));
     }
 
     private static Forked forkedAt(DirectoryStart start, DirectoryLineage presented, boolean later) {

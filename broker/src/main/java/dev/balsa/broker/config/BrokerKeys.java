@@ -150,6 +150,15 @@ public final class BrokerKeys {
             ConfigType.bytes(1_024, Integer.MAX_VALUE),
             "1MiB",
             "Largest record batch a producer may send, after compression, unless the topic sets max.message.bytes.");
+    public static final ConfigKey<Integer> JOURNAL_COUNT = key(
+            "journal.count",
+            ConfigType.number(0, 64),
+            "0",
+            "Number of journals in each data directory, each with its own files and threads. 0 means one per event loop,"
+                    + " divided among the directories, but at most 8 per directory, 1/32 of its volume, and one per 128 MiB"
+                    + " of heap. Journals are added at startup if they fit into half of the free space, and are never"
+                    + " removed. A replica stays in its journal. `balsa up` sets 1 unless it is given another journal"
+                    + " option.");
     public static final ConfigKey<Integer> JOURNAL_FILE_BYTES = key(
             "journal.file.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
@@ -159,7 +168,7 @@ public final class BrokerKeys {
             "journal.files",
             ConfigType.number(3, 1_024),
             "16",
-            "Number of journal files, which are reused in rotation.");
+            "Number of files of each journal, which are reused in rotation.");
     public static final ConfigKey<Boolean> JOURNAL_PREALLOCATE = key(
             "journal.preallocate",
             ConfigType.flag(),

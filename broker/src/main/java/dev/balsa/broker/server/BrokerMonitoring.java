@@ -18,6 +18,7 @@ import dev.balsa.broker.http.metrics.Watchdog.Probe;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.log.JournalStatus;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.time.Duration;
@@ -65,7 +66,9 @@ final class BrokerMonitoring {
         var storage = new StorageMetrics(
                 context.storage().logs(), control.disk::stats, config.get(BrokerKeys.METRICS_MAX_TOPICS));
         List<Probe> probes = eventLoopProbes(context, replication.host);
-        context.storage().logs().directories().forEach(store -> probes.add(diskProbe(store)));
+        for (LogDirectory store : context.storage().logs().directories()) {
+            store.journals().forEach(journal -> probes.add(diskProbe(store, journal)));
+        }
         probes.add(new Probe(Component.DISK, "the file system", () -> disks.submit(storage::measureSpace)));
         watchdog = new Watchdog(probes, context.clock());
         var _ = timer.scheduleWithFixedDelay(watchdog::poll, 0, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
@@ -142,12 +145,13 @@ final class BrokerMonitoring {
     }
 
     /** Only a journal that has written nothing since the last probe gets an extra fsync. */
-    private static Probe diskProbe(LogDirectory store) {
+    private static Probe diskProbe(LogDirectory store, JournalStatus journal) {
         AtomicLong lastPosition = new AtomicLong(-1);
-        return new Probe(Component.DISK, "the disk of " + store.directory(), () -> {
-            long position = store.journalPosition();
+        String name = "the disk of " + store.directory() + (journal.number() == 0 ? "" : " (journal " + journal.number() + ")");
+        return new Probe(Component.DISK, name, () -> {
+            long position = journal.journalPosition();
             return lastPosition.getAndSet(position) == position
-                    ? store.probeSync()
+                    ? journal.probeSync()
                     : CompletableFuture.completedFuture(null);
         });
     }

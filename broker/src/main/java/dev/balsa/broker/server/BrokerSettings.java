@@ -41,6 +41,7 @@ import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.JournalCount;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -70,6 +71,11 @@ public final class BrokerSettings {
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
+    /** Together they can write more than one disk takes, and each adds fsyncs. */
+    private static final int MAX_AUTOMATIC_JOURNALS = 8;
+    /** A journal's threads and buffers take memory outside the heap, of which a small broker has little. */
+    private static final long HEAP_PER_JOURNAL = 128L << 20;
+
     private static final int MAX_PARTITIONS_PER_TOPIC = 10_000;
     private static final int MAX_PARTITIONS = 100_000;
     private static final long MIN_STATE_BYTES = 48L << 20;
@@ -499,9 +505,24 @@ public final class BrokerSettings {
     }
 
     HostSettings host(int cores, HeapAccount cache) {
-        int loops = config.get(BrokerKeys.RAFT_LOOPS);
-        HostSettings host = loops == 0 ? HostSettings.forCores(cores) : HostSettings.DEFAULT.withLoops(loops);
+        HostSettings host = host(cores);
         return host.withCacheBytes(Math.min(host.cacheBytes(), cache.maxBytes() / host.loops()));
+    }
+
+    private HostSettings host(int cores) {
+        int loops = config.get(BrokerKeys.RAFT_LOOPS);
+        return loops == 0 ? HostSettings.forCores(cores) : HostSettings.DEFAULT.withLoops(loops);
+    }
+
+    JournalCount journalCount(int cores, long heapBytes) {
+        int loops = host(cores).loops();
+        int configured = config.get(BrokerKeys.JOURNAL_COUNT);
+        if (configured > 0) {
+            return new JournalCount(configured, /* isAutomatic= */ false, loops);
+        }
+        int directories = dataDirectories().size();
+        long journals = Math.min(Math.ceilDiv(loops, directories), heapBytes / HEAP_PER_JOURNAL / directories);
+        return new JournalCount(Math.clamp(journals, 1, MAX_AUTOMATIC_JOURNALS), /* isAutomatic= */ true, loops);
     }
 
     LogStoreSettings store(HeapBudget heap) {

@@ -12,8 +12,10 @@ import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.DirectorySet;
+import dev.balsa.log.JournalCount;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
+import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.RecoveryReport;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -77,17 +79,20 @@ record BrokerStorage(
         FutureTask<StateStore> opening = new FutureTask<>(
                 () -> dependencies.platform().state(dependencies.files(), path.resolve("state"), heap));
         dependencies.platform().runDetached("balsa-open-state", opening);
+        JournalCount journals = settings.journalCount(
+                Runtime.getRuntime().availableProcessors(), dependencies.platform().heapBytes());
+        LogStoreSettings store = settings.store(heap).withJournalCount(journals);
         LogDirectories logs;
         try {
             logs = opened.add(
                     "log store",
-                    dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store(heap)));
+                    dependencies.platform().logs(dependencies.files(), directories.paths(), store));
         } catch (IOException | RuntimeException e) {
             awaitAndClose(opening);
             throw e;
         }
         StateStore state = opened.add("state store", await(opening));
-        logs.directories().forEach(BrokerStorage::logRecovery);
+        logs.directories().forEach(directory -> logRecovery(directory, journals));
         SnapshotFiles snapshots = new SnapshotFiles(dependencies.files(), path);
         StoredImage images =
                 new StoredImage(state, snapshots, self, dependencies.platform().featureLevels());
@@ -162,7 +167,7 @@ record BrokerStorage(
         return logs.create(List.of(descriptor)).getFirst();
     }
 
-    private static void logRecovery(LogDirectory store) {
+    private static void logRecovery(LogDirectory store, JournalCount wanted) {
         RecoveryReport report = store.recoveryReport();
         LOG.info(
                 "{}: recovered {} groups, {} journal frames, {} entries replayed into segments{}",
@@ -171,6 +176,14 @@ record BrokerStorage(
                 report.frames(),
                 report.storedEntries(),
                 report.tornFrame() ? "; truncated a torn write at the end of the journal" : "");
+        int journals = store.journals().size();
+        if (journals < wanted.journals() && !wanted.isAutomatic()) {
+            LOG.warn(
+                    "{} has {} journals instead of journal.count={}, since more would take over half of its free space",
+                    store.directory(),
+                    journals,
+                    wanted.journals());
+        }
         report.orphans().forEach(orphan -> LOG.warn("Moved files that belong to no partition to {}", orphan));
     }
 

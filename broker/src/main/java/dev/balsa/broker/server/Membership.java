@@ -12,6 +12,8 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.broker.replication.time.SavedTime;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.JournalStatus;
+import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -60,7 +62,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         faults = FaultInjection.of(settings, dependencies, opened);
         try {
             storage = BrokerStorage.open(settings, faults.dependencies(), opened);
-            List<LogDirectory> stores = storage.logs().directories();
+            LogDirectories logs = storage.logs();
             NodeState self = settings.nodeState(storage.self(), storage.controllers())
                     .setClusterId(storage.identity().clusterId())
                     .addAllInitialControllers(storage.identity().initialControllers())
@@ -69,16 +71,14 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
             DirectoryStart start = DirectoryStart.newBuilder()
                     .setId(dependencies.seeds().getAsLong())
                     .setTimeMs(dependencies.wallClock().millis())
-                    .addAllPositions(stores.stream()
-                            .map(LogDirectory::recoveredJournalPosition)
-                            .toList())
+                    .addAllPositions(logs.perJournal(JournalStatus::recoveredJournalPosition))
                     .build();
             lineages = LineageStore.open(
                     dependencies.files(),
-                    stores.getFirst().directory(),
+                    logs.directories().getFirst().directory(),
                     self,
                     start,
-                    () -> stores.stream().map(LogDirectory::journalPosition).toList());
+                    () -> logs.perJournal(JournalStatus::journalPosition));
             opened.onClose("directory lineages", lineages::flush);
             addresses =
                     new ClusterAddresses(storage.controllers(), this::image, settings.controllerAddresses(), prober);

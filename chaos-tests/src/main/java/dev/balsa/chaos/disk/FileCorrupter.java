@@ -82,7 +82,7 @@ public final class FileCorrupter {
         try (Stream<Path> all = Files.walk(directory)) {
             return all.filter(Files::isRegularFile)
                     .filter(file -> file.getFileName().toString().endsWith(".log")
-                            || String.valueOf(file.getParent()).endsWith("journal"))
+                            || String.valueOf(file.getParent()).matches(".*/journal(-[0-9]+)?"))
                     .filter(file -> file.toFile().length() > 0)
                     .sorted(Comparator.comparing(Path::toString))
                     .toList();

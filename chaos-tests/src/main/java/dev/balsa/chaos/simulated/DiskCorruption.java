@@ -52,7 +52,7 @@ final class DiskCorruption {
         COMPACTED("/topics/.*compacted"),
         DERIVED("/topics/.*(\\.idx|/manifest|/meta)"),
         PARTITIONS("/topics/.*"),
-        JOURNAL("/journal/.*");
+        JOURNAL("/journal(-[0-9]+)?/.*");
 
         private final Pattern paths;
 

@@ -106,7 +106,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         LogDirectories open = logs;
         return open == null
                 ? List.of()
-                : open.directories().stream().map(JournaledLogStore.class::cast).toList();
+                : open.journals().stream().map(JournaledLogStore.class::cast).toList();
     }
 
     @Override
@@ -157,7 +157,8 @@ final class SimulatedPlatform implements BrokerPlatform {
                         settings.queueBytes(),
                         settings.memoryBytes(),
                         RESERVE_BYTES)
-                .withCopyMinLagBytes(settings.copyMinLagBytes());
+                .withCopyMinLagBytes(settings.copyMinLagBytes())
+                .withJournalCount(settings.journalCount());
         LogDirectories opened = LogDirectories.stepped(files, directories, small, process.cpu()::nowNanos);
         logs = opened;
         return opened;

@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.log.store.DirectoryStore;
 import dev.balsa.log.store.JournaledLogStore;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
@@ -40,7 +41,7 @@ final class SimulatedThreads {
 
     /** Classes whose locks neither the event loop nor an independent worker takes. */
     private static final Set<String> WORKER_LOCKS =
-            Set.of(PrefixStore.class.getName(), JournaledLogStore.class.getName());
+            Set.of(PrefixStore.class.getName(), JournaledLogStore.class.getName(), DirectoryStore.class.getName());
 
     /** An event loop sees its ticks only after an event of its process. */
     private static final long LOOP_INTERVAL_US = 10_000;

@@ -212,6 +212,7 @@ final class LocalCluster {
         lines.add("peer.listener=" + layout.ports().peerEndpoint(brokerId));
         lines.add("log.dir=" + data.toAbsolutePath());
         if (configs.keySet().stream().noneMatch(key -> key.startsWith("journal."))) {
+            lines.add("journal.count=1");
             lines.add("journal.preallocate=false");
         }
         if (!configs.containsKey(AUTO_CREATE_TOPICS)) {

@@ -67,6 +67,7 @@ final class DumpCommand implements Callable<Integer> {
     private boolean records;
 
     private final List<String> lostManifests = new ArrayList<>();
+    private final List<String> lostJournals = new ArrayList<>();
 
     @Override
     public Integer call() throws IOException {
@@ -74,6 +75,12 @@ final class DumpCommand implements Callable<Integer> {
             directory.forEach(this::show, orphan -> orphan.batches(batch -> records(orphan.name(), batch)));
         } else {
             directory.forEach(this::show);
+        }
+        if (!lostJournals.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the output may lack replicas: " + String.join("; ", lostJournals),
+                    "put the files back, or dump the directory of another broker");
         }
         if (!lostManifests.isEmpty()) {
             throw new CommandFailure(
@@ -85,6 +92,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void show(StoreInspection store) throws IOException {
+        lostJournals.addAll(store.lostJournals());
         if (records) {
             for (Replica replica : directory.replicas(store)) {
                 if (!directory.isUnfiltered()
@@ -96,7 +104,11 @@ final class DumpCommand implements Callable<Integer> {
         }
         if (directory.isUnfiltered()) {
             identity(store);
-            journal(store.journal());
+            for (int number = 0; number < store.journals().size(); number++) {
+                String name = store.journalName(number);
+                print("journal", Json.of("name", name), name + ":");
+                journal(store.journals().get(number));
+            }
         }
         for (Replica replica : directory.replicas(store)) {
             partition(store, replica);

@@ -42,14 +42,11 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     private void verify(StoreInspection store, List<String> faults) throws IOException {
+        faults.addAll(store.lostJournals());
         if (directory.isUnfiltered()) {
-            store.journal().corruption().forEach(corruption -> faults.add(corruption.toString()));
-            JournalInspection journal = store.journal();
-            terminal.line("journal: " + journal.frameCount() + " frames"
-                    + (journal.isTorn() ? ", the last write is torn and will be truncated" : ""));
-            terminal.line("journal: later frames confirm that all writes up to frame " + journal.provenLsn()
-                    + " are complete; this disk cannot show whether a frame after " + journal.lastLsn()
-                    + " was fsynced and then lost entirely");
+            for (int number = 0; number < store.journals().size(); number++) {
+                verify(store.journalName(number), store.journals().get(number), faults);
+            }
         }
         List<Replica> replicas = directory.replicas(store);
         for (Replica replica : replicas) {
@@ -59,5 +56,14 @@ final class VerifyCommand implements Callable<Integer> {
             faults.addAll(store.compacted(replica).verify());
         }
         terminal.line("partitions: " + replicas.size());
+    }
+
+    private void verify(String name, JournalInspection journal, List<String> faults) {
+        journal.corruption().forEach(corruption -> faults.add(name + ": " + corruption));
+        terminal.line(name + ": " + journal.frameCount() + " frames"
+                + (journal.isTorn() ? ", the last write is torn and will be truncated" : ""));
+        terminal.line(name + ": later frames confirm that all writes up to frame " + journal.provenLsn()
+                + " are complete; this disk cannot show whether a frame after " + journal.lastLsn()
+                + " was fsynced and then lost entirely");
     }
 }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes the store read-only before the disk is full, and reserves space for writes already accepted. The reserve is a
  * zero-filled file, deleted on a disk-full error and recreated when space is plentiful. Reported free space ignores
- * quotas, so after such an error only a successful write proves that space is back. Background thread only, unless
- * noted.
+ * quotas, so after such an error only a successful write proves that space is back. Thread-safe: the background threads of
+ * all journals call {@link #step} and {@link #onDiskFull}, which block; the other methods never wait for the disk.
  */
 public final class SpaceReserve {
     static final String NAME = "balsa.reserve";
@@ -40,11 +40,14 @@ public final class SpaceReserve {
     private final long reserveBytes;
     private final LongSupplier pendingBytes;
 
+    /** Held during I/O, so it is not the monitor that event loops take. */
+    private final Object fileLock = new Object();
+
     private @Nullable FileHandle growing;
     private long writtenBytes;
     private volatile boolean isAllocated;
     private boolean hasChecked;
-    private boolean needsProbe;
+    private volatile boolean needsProbe;
     private long nextCheckNanos;
     private long nextProbeNanos;
     private volatile boolean readOnly;
@@ -77,12 +80,11 @@ public final class SpaceReserve {
         }
     }
 
-    /** Thread-safe. */
     public boolean isReadOnly() {
         return readOnly;
     }
 
-    /** Free bytes above the read-only threshold; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
+    /** Free bytes above the read-only threshold; {@link Long#MAX_VALUE} if unknown. */
     public long availableBytes() {
         long usable = usableBytes;
         return readOnly
@@ -92,14 +94,14 @@ public final class SpaceReserve {
                         : Math.max(0, usable - pendingBytes.getAsLong() - reserveBytes - headroomBytes());
     }
 
-    /** Whether more is free than a restart and the state database need. Thread-safe. */
+    /** Whether more is free than a restart and the state database need. */
     public boolean hasSpaceForPriorityWrites() {
         return usableBytes >= reserveBytes / 2;
     }
 
     /**
      * Whether a follower can store the uncommitted records that block a control entry. Leaves the state database enough
-     * to flush, which the deletion of segments waits for. Thread-safe.
+     * to flush, which the deletion of segments waits for.
      */
     public boolean hasSpaceForBlockingEntries(long queuedBytes) {
         return usableBytes - queuedBytes - pendingBytes.getAsLong() - 2 * largeEntryBytes
@@ -108,13 +110,12 @@ public final class SpaceReserve {
 
     /**
      * Whether progress entries may be written. They stop well before priority writes do, and never release the file.
-     * Thread-safe.
      */
     public boolean hasSpaceForProgressEntries(long queuedBytes) {
         return isAllocated && usableBytes - queuedBytes - pendingBytes.getAsLong() >= reserveBytes * 3 / 4;
     }
 
-    /** Keeps headroom for entries of this size for a while, and enters read-only mode without it. Thread-safe. */
+    /** Keeps headroom for entries of this size for a while, and enters read-only mode without it. */
     public synchronized void expectLargeEntry(int sizeBytes, long nowNanos) {
         largeEntryBytes = Math.max(largeEntryBytes, sizeBytes);
         largeEntryNanos = nowNanos;
@@ -123,7 +124,6 @@ public final class SpaceReserve {
         }
     }
 
-    /** Thread-safe. */
     public boolean hadLargeEntry(long withinNanos, MonotonicClock clock) {
         return largeEntryBytes > 0 && clock.nanos() - largeEntryNanos < withinNanos;
     }
@@ -145,16 +145,25 @@ public final class SpaceReserve {
 
     /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */
     public void onDiskFull(long nowNanos) throws IOException {
-        readOnly = true;
-        needsProbe = true;
-        nextProbeNanos = nowNanos + PROBE_RETRY_NANOS;
-        stopGrowing();
-        isAllocated = false;
-        io.delete(path);
+        synchronized (fileLock) {
+            readOnly = true;
+            needsProbe = true;
+            nextProbeNanos = nowNanos + PROBE_RETRY_NANOS;
+            stopGrowing();
+            isAllocated = false;
+            io.delete(path);
+        }
     }
 
     /** Checks free space if due; returns nanoseconds until the next check. */
     public long step(long nowNanos) throws IOException {
+        synchronized (fileLock) {
+            // Another thread may have read the clock later, and taken the lock earlier.
+            return checkIfDue(hasChecked && measuredNanos - nowNanos > 0 ? measuredNanos : nowNanos);
+        }
+    }
+
+    private long checkIfDue(long nowNanos) throws IOException {
         if (reserveBytes == 0 && !readOnly) {
             return Long.MAX_VALUE;
         }
@@ -252,6 +261,8 @@ public final class SpaceReserve {
     }
 
     public void close() throws IOException {
-        stopGrowing();
+        synchronized (fileLock) {
+            stopGrowing();
+        }
     }
 }

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
  * <pre>
  * balsa.properties                   directory identity
  * balsa.lock                         held while a broker runs
- * balsa.replicas                     exists once the journal has held a group
- * journal/&lt;20 digits&gt;.journal
+ * balsa.journals.&lt;count&gt;       the number of journals
+ * journal/&lt;20 digits&gt;.journal  the first journal; the others are journal-1/, journal-2/ and so on
  * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group, unless it is empty
  * orphans/                           directories of no known group, and of marked logs; never deleted by Balsa
  * dropped/&lt;group&gt;/             dropped groups pending deletion
@@ -27,13 +27,9 @@ public record StoreLayout(Path root) {
     private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
     private static final int MAX_NAME_BYTES = 255;
 
-    public Path journal() {
-        return root.resolve("journal");
-    }
-
-    /** Reveals a lost journal even if all groups are empty, and therefore have no directory. */
-    public Path replicaMarker() {
-        return root.resolve("balsa.replicas");
+    /** @param number from 0 */
+    public Path journal(int number) {
+        return root.resolve(number == 0 ? "journal" : "journal-" + number);
     }
 
     public Path topics() {

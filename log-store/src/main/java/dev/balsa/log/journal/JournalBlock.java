@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
  * <pre>
  *  0 magic u32          "BJB1"
  *  4 checksum u32       CRC32C over bytes 8..4096
- *  8 owner u64          the data directory's id, folded to 64 bits
+ *  8 owner u64          the data directory's id, folded to 64 bits, and the journal's number
  * 16 generation u64     of the file when the block was written; 0 in a block that never held a frame
  * 24 lsn u64            of the frame
  * 32 durableLsn u64     frames up to here were synced before this frame was built

@@ -33,7 +33,7 @@ public final class JournalInspection implements AutoCloseable {
         void accept(Frame frame, List<JournalRecord> records) throws IOException;
     }
 
-    /** @param owner the directory's owner id, stored in every block */
+    /** @param owner the journal's id, stored in every block */
     public static JournalInspection open(FileIo io, Path directory, long owner) throws IOException {
         JournalImage image = JournalImage.open(io, directory, owner, ParallelIo.sequential());
         try {
@@ -46,6 +46,11 @@ public final class JournalInspection implements AutoCloseable {
 
     public List<FileContent> files() {
         return image.contents();
+    }
+
+    /** Whether the journal has never held a frame. */
+    public boolean isUnused() {
+        return image.isUnused();
     }
 
     /** Whether the last write is torn; recovery will discard it. */

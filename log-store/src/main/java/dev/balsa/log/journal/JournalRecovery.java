@@ -59,7 +59,7 @@ public final class JournalRecovery implements AutoCloseable {
     /**
      * Scans and classifies all files.
      *
-     * @param owner the data directory's id, stored in every block
+     * @param owner the journal's id, stored in every block
      * @param threads reads files, and later frames, in parallel
      * @throws CorruptJournalException if possibly acknowledged data is missing
      */

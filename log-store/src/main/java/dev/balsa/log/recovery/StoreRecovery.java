@@ -5,6 +5,7 @@ import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
+import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCorruption;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.journal.JournalRecovery;
@@ -22,16 +23,16 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a data directory from its journal: the set of groups, their checkpointed segments and all later records.
+ * Restores the groups of one journal: the set of groups, their checkpointed segments and all later records.
  * Idempotent across crashes.
  */
 final class StoreRecovery {
@@ -39,6 +40,7 @@ final class StoreRecovery {
 
     private final FileIo io;
     private final StoreLayout layout;
+    private final int number;
     private final SegmentPool pool;
     private final JournalRecovery journal;
     private final LongAdder tailBytes;
@@ -55,11 +57,8 @@ final class StoreRecovery {
 
     private final Map<RaftGroupId, GroupReplay> replays = new TreeMap<>();
     private final Set<GroupReplay> replayedInChunk = new LinkedHashSet<>();
-    private final List<Path> orphans = new ArrayList<>();
     /** Groups with direct-to-segment entries. */
     private final Set<RaftGroupId> withDirectEntries = new TreeSet<>();
-    /** Groups whose directory has a valid meta file. */
-    private final Set<RaftGroupId> withMetaFile = new TreeSet<>();
 
     /**
      * @param memoryBytes journal bytes to replay before committed entries move to segments
@@ -69,6 +68,7 @@ final class StoreRecovery {
     StoreRecovery(
             FileIo io,
             StoreLayout layout,
+            int number,
             SegmentPool pool,
             JournalRecovery journal,
             LongAdder tailBytes,
@@ -77,6 +77,7 @@ final class StoreRecovery {
             ParallelIo ioThreads) {
         this.io = io;
         this.layout = layout;
+        this.number = number;
         this.pool = pool;
         this.journal = journal;
         this.tailBytes = tailBytes;
@@ -85,13 +86,37 @@ final class StoreRecovery {
         this.ioThreads = ioThreads;
     }
 
+    int number() {
+        return number;
+    }
+
+    SegmentPool pool() {
+        return pool;
+    }
+
+    /** The groups that exist, after {@link #readCatalog}. */
+    List<GroupDescriptor> groups() {
+        return alive.values().stream().map(JournalRecord.GroupState::descriptor).toList();
+    }
+
+    /** The groups whose latest record in this journal is a drop, after {@link #readCatalog}. */
+    Set<RaftGroupId> droppedGroups() {
+        return dropped.keySet();
+    }
+
+    IOException inconsistency(String detail) {
+        return journal.inconsistency(detail);
+    }
+
+    /** Makes the replayed frames durable. */
+    Journal resume() throws IOException {
+        return journal.resume();
+    }
+
     /** Replays the journal and returns the groups by id. Nothing may be acknowledged before the journal is resumed. */
-    List<RecoveredStore.Group> recover() throws IOException {
-        readCatalog();
-        io.createDirectories(layout.topics());
-        matchDirectories();
-        openAll();
-        journal.replay(memoryBytes, this::replay, () -> {
+    List<RecoveredStore.Group> replay(Predicate<RaftGroupId> hasMetaFile) throws IOException {
+        openAll(hasMetaFile);
+        journal.replay(memoryBytes, this::apply, () -> {
             write(List.copyOf(replayedInChunk), GroupReplay::store);
             replayedInChunk.clear();
         });
@@ -108,17 +133,17 @@ final class StoreRecovery {
         return results;
     }
 
-    private void openAll() throws IOException {
+    private void openAll(Predicate<RaftGroupId> hasMetaFile) throws IOException {
         ConcurrentLinkedQueue<GroupReplay> opened = new ConcurrentLinkedQueue<>();
         try {
-            ioThreads.map(List.copyOf(alive.values()), state -> opened.add(open(state)));
+            ioThreads.map(List.copyOf(alive.values()), state -> opened.add(open(state, hasMetaFile)));
         } finally {
             // Register them even after a failure, so that close() releases them.
             opened.forEach(replay -> replays.put(replay.descriptor().group(), replay));
         }
     }
 
-    RecoveryReport report() {
+    RecoveryReport report(List<Path> orphans) {
         return new RecoveryReport(
                 replays.size(),
                 journal.frameCount(),
@@ -131,20 +156,17 @@ final class StoreRecovery {
                         .toList());
     }
 
+    /** Closes the logs, and the journal's files unless it was resumed. */
     void close() throws IOException {
-        for (GroupReplay replay : replays.values()) {
-            replay.close();
+        try (journal) {
+            for (GroupReplay replay : replays.values()) {
+                replay.close();
+            }
         }
     }
 
-    private void readCatalog() throws IOException {
-        if (journal.isUnused()
-                && (io.exists(layout.replicaMarker())
-                        || !io.list(layout.topics()).isEmpty())) {
-            throw new IOException(layout.journal() + " holds no journal, but " + layout.root()
-                    + " holds partitions: the journal was removed, and with it votes and acknowledged entries. Put the files back;"
-                    + " otherwise start with an empty directory and let the broker join as a new replica.");
-        }
+    /** Finds the groups that exist. Changes nothing on disk. */
+    void readCatalog() throws IOException {
         journal.replayCatalog((lsn, record) -> {
             switch (record) {
                 // A partition may leave a broker and return with the same id, so the latest record wins.
@@ -204,24 +226,6 @@ final class StoreRecovery {
                 logReset.prefix().previous().index());
     }
 
-    /**
-     * Completes deletions that a crash interrupted. Call only after the journal is resumed: until then the drop record
-     * may exist only in the page cache, and a power cut would revive the group without its files.
-     */
-    void finishDrops() throws IOException {
-        List<String> names = dropped.isEmpty() ? List.of() : io.list(layout.topics());
-        for (String name : names) {
-            Path directory = layout.topics().resolve(name);
-            GroupDescriptor meta = MetaFile.read(io, directory);
-            if (meta != null && dropped.containsKey(meta.group())) {
-                layout.removeDirectory(io, directory, meta.group());
-            }
-        }
-        for (String name : io.list(layout.dropped())) {
-            StoreLayout.deleteDirectory(io, layout.dropped().resolve(name));
-        }
-    }
-
     /** Creates the first segment of each reset log. Like drops, only after the journal is resumed. */
     void applyResets() throws IOException {
         for (GroupReplay replay : replays.values()) {
@@ -230,43 +234,7 @@ final class StoreRecovery {
         }
     }
 
-    /** Matches directories to groups and moves orphan directories aside. */
-    private void matchDirectories() throws IOException {
-        Map<String, JournalRecord.GroupState> byName = new TreeMap<>();
-        for (JournalRecord.GroupState state : alive.values()) {
-            GroupDescriptor descriptor = state.descriptor();
-            String name = StoreLayout.directoryName(descriptor.topic(), descriptor.partition());
-            var other = byName.put(name, state);
-            if (other != null) {
-                throw journal.inconsistency(
-                        "groups " + other.group() + " and " + state.group() + " both own the directory " + name);
-            }
-        }
-        List<String> names = io.list(layout.topics());
-        List<Optional<GroupDescriptor>> metas = ioThreads.map(
-                names,
-                name -> Optional.ofNullable(MetaFile.read(io, layout.topics().resolve(name))));
-        for (int i = 0; i < names.size(); i++) {
-            JournalRecord.GroupState owner = byName.get(names.get(i));
-            Path directory = layout.topics().resolve(names.get(i));
-            GroupDescriptor meta = metas.get(i).orElse(null);
-            if (owner == null && meta != null && dropped.containsKey(meta.group())) {
-                continue;
-            }
-            if (owner == null || !belongsTo(owner, meta)) {
-                orphans.add(StoreLayout.moveAside(io, directory, layout.orphans()));
-            } else if (meta != null) {
-                withMetaFile.add(owner.group());
-            }
-        }
-    }
-
-    /** An unreadable meta file does not contradict the journal; one that names another group does. */
-    private static boolean belongsTo(JournalRecord.GroupState owner, @Nullable GroupDescriptor meta) {
-        return meta == null || meta.equals(owner.descriptor());
-    }
-
-    private GroupReplay open(JournalRecord.GroupState state) throws IOException {
+    private GroupReplay open(JournalRecord.GroupState state, Predicate<RaftGroupId> hasMetaFile) throws IOException {
         GroupDescriptor descriptor = state.descriptor();
         Path directory = layout.group(descriptor);
         boolean empty = state.position().segmentNumber() < 0;
@@ -277,7 +245,7 @@ final class StoreRecovery {
                     + " there. Put the directory back; otherwise start with an empty data directory and let the broker join as a new"
                     + " replica.");
         }
-        if (exists && !withMetaFile.contains(descriptor.group())) {
+        if (exists && !hasMetaFile.test(descriptor.group())) {
             MetaFile.write(io, directory, descriptor);
         }
         LogPrefix reset = resets.get(descriptor.group());
@@ -296,7 +264,7 @@ final class StoreRecovery {
         return new GroupReplay(state, segments, reset, new EntryTail(tailBytes), journal, creator);
     }
 
-    private void replay(long lsn, JournalRecord record) throws IOException {
+    private void apply(long lsn, JournalRecord record) throws IOException {
         GroupReplay group = replays.get(record.group());
         if (group != null) {
             group.replay(lsn, record);

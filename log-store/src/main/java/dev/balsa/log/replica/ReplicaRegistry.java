@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of one store and their directories. Lookups are thread-safe. Callers serialize creations; all other
+ * The replicas of one journal and their directories. Lookups are thread-safe. Callers serialize creations; all other
  * changes run on the background thread.
  */
 public final class ReplicaRegistry {
@@ -40,7 +40,6 @@ public final class ReplicaRegistry {
     private final Map<DirectoryName, ReplicaLog> owners = new ConcurrentHashMap<>();
     private final TopicSizes sizes = new TopicSizes();
     private boolean areNamesDurable;
-    private boolean isMarked;
 
     private record DirectoryName(String topic, int partition) {
         DirectoryName(GroupDescriptor descriptor) {
@@ -99,9 +98,16 @@ public final class ReplicaRegistry {
         }
     }
 
+    /** Whether the group exists here, or a drop that failed has left a group with its id or its directory. */
+    public boolean holds(GroupDescriptor descriptor) {
+        DirectoryName name = new DirectoryName(descriptor);
+        return groups.containsKey(descriptor.group())
+                || droppedGroups.containsKey(descriptor.group())
+                || droppedGroups.values().stream().anyMatch(log -> name.equals(new DirectoryName(log.descriptor())));
+    }
+
     /** Creates an empty log, which has no files before {@link #createDirectory}. The journal record must follow. */
     public ReplicaLog createLog(GroupDescriptor descriptor) throws IOException {
-        mark();
         Path directory = layout.group(descriptor);
         if (io.exists(directory)) {
             StoreLayout.moveAside(io, directory, layout.orphans());
@@ -117,16 +123,6 @@ public final class ReplicaRegistry {
                 Long.MAX_VALUE,
                 CheckpointedLog.NONE,
                 host);
-    }
-
-    private void mark() throws IOException {
-        if (!isMarked) {
-            if (!io.exists(layout.replicaMarker())) {
-                io.create(layout.replicaMarker()).close();
-            }
-            io.syncDirectory(layout.root());
-            isMarked = true;
-        }
     }
 
     /** Creates the directory of a group that is about to get its first segment; otherwise does nothing. */

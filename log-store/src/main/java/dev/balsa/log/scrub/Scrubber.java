@@ -40,6 +40,7 @@ public final class Scrubber {
 
     private final Supplier<Collection<ReplicaLog>> groups;
     private final BackgroundScheduler scheduler;
+    private final ScrubPace pace;
     private final Queue<ReplicaLog> suspects = new ConcurrentLinkedQueue<>();
     private final Deque<ReplicaLog> pass = new ArrayDeque<>();
     /** Groups in this pass that had a failed read. */
@@ -52,7 +53,8 @@ public final class Scrubber {
     private long nextNanos;
     private boolean passStarted;
 
-    public Scrubber(Supplier<Collection<ReplicaLog>> groups, BackgroundScheduler scheduler) {
+    public Scrubber(Supplier<Collection<ReplicaLog>> groups, BackgroundScheduler scheduler, ScrubPace pace) {
+        this.pace = pace;
         this.groups = groups;
         this.scheduler = scheduler;
         this.nextNanos = scheduler.nanos();
@@ -153,7 +155,8 @@ public final class Scrubber {
         }
         long bytesPerSecond = urgent.contains(group) ? URGENT_BYTES_PER_SECOND : BYTES_PER_SECOND;
         long chargedBytes = bytes == 0 ? 0 : Math.max(MIN_STEP_BYTES, bytes);
-        nextNanos = nowNanos + chargedBytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
+        long costNanos = chargedBytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
+        nextNanos = isUrgent || bytes == 0 ? nowNanos + costNanos : pace.charge(nowNanos, costNanos);
         return Math.max(0, nextNanos - nowNanos);
     }
 

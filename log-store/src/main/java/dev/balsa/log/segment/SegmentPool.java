@@ -21,7 +21,7 @@ public final class SegmentPool implements AutoCloseable {
     final SegmentSettings settings;
     final OpenFiles files;
     final IndexCache indexes;
-    final BufferPool readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
+    final BufferPool readBuffers;
 
     final FetchBufferPool fetchBuffers;
     final BufferPool writeBuffers;
@@ -39,10 +39,34 @@ public final class SegmentPool implements AutoCloseable {
         this.unforced = new UnforcedLogs(maxUnforcedLogs);
         this.settings = settings;
         this.fetchBuffers = new FetchBufferPool(settings.bufferBytes());
-        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, MAX_WRITE_BUFFER_BYTES);
-        this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, SPARE_WRITE_BUFFERS);
+        this.readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
+        this.writeBuffers = newWriteBuffers(settings);
         this.files = new OpenFiles(io, settings.maxOpenFiles());
         this.indexes = new IndexCache(settings.indexCacheBytes());
+    }
+
+    private SegmentPool(SegmentPool shared) {
+        this.io = shared.io;
+        this.settings = shared.settings;
+        this.files = shared.files;
+        this.indexes = shared.indexes;
+        this.readBuffers = shared.readBuffers;
+        this.fetchBuffers = shared.fetchBuffers;
+        this.writeBuffers = newWriteBuffers(settings);
+        this.unforced = new UnforcedLogs(shared.unforced.limit());
+    }
+
+    private static BufferPool newWriteBuffers(SegmentSettings settings) {
+        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, MAX_WRITE_BUFFER_BYTES);
+        return BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, SPARE_WRITE_BUFFERS);
+    }
+
+    /**
+     * Returns a pool for logs that another thread writes. It has its own write buffers and its own limit on unsynced
+     * logs, and shares the rest. Closing either pool closes the files of both.
+     */
+    public SegmentPool forAnotherWriter() {
+        return new SegmentPool(this);
     }
 
     /**

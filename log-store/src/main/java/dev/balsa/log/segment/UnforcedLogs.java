@@ -22,6 +22,10 @@ final class UnforcedLogs {
         this.limit = limit;
     }
 
+    long limit() {
+        return limit;
+    }
+
     synchronized void onWritten(SegmentedLog log) {
         logs.addLast(log);
     }

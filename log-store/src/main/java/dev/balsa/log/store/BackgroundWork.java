@@ -23,7 +23,7 @@ final class BackgroundWork {
 
     /**
      * Throttles preallocation of spare journal files, which competes with broker startup for CPU and disk. With 64 MiB
-     * files, a new journal has all its spares after 8 seconds.
+     * files, a new journal has all its spares after 8 seconds. The journals of a directory divide the rate.
      */
     private static final long SPARE_BYTES_PER_SECOND = 25L << 20;
 
@@ -39,6 +39,7 @@ final class BackgroundWork {
     private final StoreFailure failure;
     private final Runnable wakeJournal;
     private final boolean preallocatesJournal;
+    private final long spareBytesPerSecond;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private long nextSpareStepNanos;
     private long nextFileCheckNanos;
@@ -56,8 +57,10 @@ final class BackgroundWork {
             StoreFailure failure,
             Runnable wakeJournal,
             boolean preallocatesJournal,
+            int journals,
             long startedNanos) {
         this.preallocatesJournal = preallocatesJournal;
+        this.spareBytesPerSecond = SPARE_BYTES_PER_SECOND / journals;
         this.journal = journal;
         this.segmentWriter = segmentWriter;
         this.checkpointer = checkpointer;
@@ -169,7 +172,7 @@ final class BackgroundWork {
         if (journal.needsSpareSoon() || nowNanos - nextSpareStepNanos >= 0) {
             long bytes = journal.preallocateSpare();
             hasPrepared = true;
-            nextSpareStepNanos = nowNanos + bytes * TimeUnit.SECONDS.toNanos(1) / SPARE_BYTES_PER_SECOND;
+            nextSpareStepNanos = nowNanos + bytes * TimeUnit.SECONDS.toNanos(1) / spareBytesPerSecond;
         }
         return journal.isSpareAwaited() ? 0 : Math.max(0, nextSpareStepNanos - nowNanos);
     }

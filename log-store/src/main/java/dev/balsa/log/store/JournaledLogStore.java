@@ -1,8 +1,7 @@
 package dev.balsa.log.store;
 
 import dev.balsa.log.CorruptRange;
-import dev.balsa.log.DataDirectory;
-import dev.balsa.log.LogDirectory;
+import dev.balsa.log.JournalStatus;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RecoveryReport;
@@ -21,7 +20,6 @@ import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.io.StorageThread;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCounters;
-import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.recovery.GroupReplay;
 import dev.balsa.log.recovery.RecoveredStore;
 import dev.balsa.log.replica.ReplicaLog;
@@ -51,7 +49,6 @@ import dev.balsa.raft.runtime.LogWriter;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,16 +59,17 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log store of one data directory: a write-ahead journal shared by all Raft groups, and segments per group.
+ * One write-ahead journal of a {@link DirectoryStore}, the Raft groups that share it, and their segments.
  *
  * <p>The journal thread writes and acknowledges. The background thread moves ("stores") committed entries to segments,
  * checkpoints and deletes. {@link #openManual} starts no threads: the owner calls {@link #stepJournal} and {@link
  * #stepBackground}, so that tests control the schedule.
  */
-public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCloseable {
+public final class JournaledLogStore implements JournalStatus, LogJournal, AutoCloseable {
     private static final int MAX_BLOCKING_BYTES = RaftSettings.DEFAULT.maxUncommittedBytes();
 
     /** A manually stepped store is considered stuck after this many steps without progress. */
@@ -80,16 +78,14 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     /** Total step limit, which detects livelock. */
     private static final int MAX_STEPS = 100_000;
 
-    /**
-     * Threads for disk-bound work: startup reads, and checkpoint fsyncs, which the file system merges into one commit.
-     */
+    /** Threads for checkpoint fsyncs, which the file system merges into one commit. */
     private static final int IO_PARALLELISM = 8;
 
     /** The time that a working disk may need for the large entries in its queue. */
     private static final long LARGE_WRITE_NANOS = 10_000_000_000L;
 
-    private static final int STAGING_DIVISOR = 4;
-
+    private final DirectoryResources shared;
+    private final int number;
     private final StoreLayout layout;
     private final SegmentPool pool;
     private final Journal journal;
@@ -98,7 +94,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private final BackgroundScheduler scheduler;
     private final RecoveryReport report;
 
-    private final StoreFailure failure = new StoreFailure();
+    private final StoreFailure failure;
     private final ReplicaRegistry replicas;
     private final List<GroupLog> recoveredGroups;
     private final Set<List<ReplicaId>> recoveredVoters;
@@ -108,7 +104,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private final SegmentWriter segmentWriter;
     private final Checkpointer checkpointer;
     private final SegmentCopier copier;
-    private final AtomicLong copyBytes = new AtomicLong();
+    private final AtomicLong copyBytes;
     private final GroupRemoval removal;
     private final SpaceReserve reserve;
     private final SyncGauge syncs;
@@ -122,35 +118,35 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private boolean closed;
     private boolean filesClosed;
     private volatile boolean isBrokerSlow;
-    private final long journalFileBytes;
 
-    private JournaledLogStore(
-            FileIo io,
-            LogStoreSettings settings,
-            MonotonicClock clock,
-            BackgroundScheduler scheduler,
-            RecoveredStore opened,
-            ParallelIo checkpoints,
-            ParallelIo directSyncs)
+    /** @param threads creates a pool with the given parallelism */
+    JournaledLogStore(DirectoryResources shared, RecoveredStore opened, IntFunction<ParallelIo> threads)
             throws IOException {
-        this.clock = clock;
-        this.scheduler = scheduler;
-        this.layout = opened.layout();
+        FileIo io = shared.io;
+        LogStoreSettings settings = shared.settings;
+        ParallelIo checkpoints = threads.apply(IO_PARALLELISM);
+        ParallelIo directSyncs = threads.apply(DirectWriteSyncer.PARALLELISM);
+        this.shared = shared;
+        this.number = opened.number();
+        this.clock = shared.clock;
+        this.scheduler = shared.scheduler;
+        this.layout = shared.layout;
+        this.failure = shared.failure;
+        this.copyBytes = shared.copyBytes;
         this.pool = opened.pool();
         this.journal = opened.journal();
         this.recoveredPosition = journal.position();
         this.report = opened.report();
-        this.tailBytes = opened.tailBytes();
+        this.tailBytes = shared.tailBytes;
         this.recoveredVoters = opened.voters(_ -> true);
         this.recoveredControllerVoters = opened.voters(RaftGroupId.METADATA::equals);
         this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
-        this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2, this::unstoredBytes);
-        this.journalFileBytes = settings.journalFileBytes();
+        this.reserve = shared.reserve;
         this.segmentWriter = new SegmentWriter(
                 new SegmentCallbacks(checkpoints),
                 reserve::isReadOnly,
                 tailBytes::sum,
-                settings.maxDirtyBytes(),
+                settings.maxDirtyBytes() / shared.journals,
                 settings.maxDirectBytes());
         this.syncs = new SyncGauge(clock);
         this.commit = new GroupCommit(
@@ -166,6 +162,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                         new DirectWriteSyncer(directSyncs, clock)),
                 failure,
                 new BackgroundCallbacks(),
+                shared.queuedBytes,
                 tailBytes,
                 this::wakeJournal);
         this.checkpointer = new Checkpointer(journal, segmentWriter, commit, replicas, checkpoints, scheduler);
@@ -177,7 +174,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 () -> Math.min(settings.maxCopyBytes(), commit.heapLimitBytes() / 4),
                 copyBytes);
         this.removal = new GroupRemoval(replicas, commit, segmentWriter);
-        this.scrubber = new Scrubber(replicas::groups, scheduler);
+        this.scrubber = new Scrubber(replicas::groups, scheduler, shared.scrubPace);
         this.background = new BackgroundWork(
                 journal,
                 segmentWriter,
@@ -189,6 +186,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 failure,
                 this::wakeJournal,
                 settings.preallocatesJournal(),
+                shared.journals,
                 clock.nanos());
         for (RecoveredStore.Group recovered : opened.groups()) {
             GroupReplay replay = recovered.replay();
@@ -211,10 +209,6 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             }
         }
         this.recoveredGroups = List.copyOf(replicas.groups());
-    }
-
-    private long unstoredBytes() {
-        return tailBytes.sum() + copyBytes.get();
     }
 
     private final class CopyHost implements SegmentCopier.Host {
@@ -288,94 +282,43 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         }
     }
 
-    /**
-     * Recovers the directory and starts the journal and background threads. The caller holds the directory's lock
-     * ({@link DataDirectory}).
-     *
-     * @throws dev.balsa.log.journal.CorruptJournalException if possibly acknowledged data is missing
-     * @throws IOException if the directory is unformatted, inaccessible or inconsistent with the journal
-     */
+    /** Opens a directory that has one journal, as {@link DirectoryStore#open} does. For tests and benchmarks. */
     public static JournaledLogStore open(FileIo io, Path directory, LogStoreSettings settings) throws IOException {
-        return open(io, directory, settings, new BackgroundScheduler(System::nanoTime));
-    }
-
-    /** Opens one of several directories that share a scheduler. */
-    public static JournaledLogStore open(
-            FileIo io, Path directory, LogStoreSettings settings, BackgroundScheduler scheduler) throws IOException {
-        ParallelIo ioThreads = new ParallelIo(IO_PARALLELISM);
-        RecoveredStore opened = recover(io, directory, settings, ParallelIo.perProcessor(), ioThreads);
-        JournaledLogStore store = new JournaledLogStore(
-                io,
-                settings,
-                System::nanoTime,
-                scheduler,
-                opened,
-                ioThreads,
-                new ParallelIo(DirectWriteSyncer.PARALLELISM));
-        store.startThreads(directory);
-        return store;
+        return only(DirectoryStore.open(io, directory, settings, new BackgroundScheduler(System::nanoTime)));
     }
 
     /**
-     * Opens the store without threads; work runs only in {@link #stepJournal}, {@link #stepBackground} and blocking
-     * calls.
+     * As {@link #open}, but without threads; work runs only in {@link #stepJournal}, {@link #stepBackground} and
+     * blocking calls.
      */
     public static JournaledLogStore openManual(
             FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock) throws IOException {
         return openManual(io, directory, settings, clock, new BackgroundScheduler(clock));
     }
 
-    /** Opens one of several directories that share a scheduler, without threads. */
+    /** As {@link #openManual(FileIo, Path, LogStoreSettings, MonotonicClock)}, with the caller's scheduler. */
     public static JournaledLogStore openManual(
             FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock, BackgroundScheduler scheduler)
             throws IOException {
-        ParallelIo sequential = ParallelIo.sequential();
-        return new JournaledLogStore(
-                io,
-                settings,
-                clock,
-                scheduler,
-                recover(io, directory, settings, sequential, sequential),
-                sequential,
-                sequential);
+        return only(DirectoryStore.openManual(io, directory, settings, clock, scheduler));
     }
 
-    private static RecoveredStore recover(
-            FileIo io, Path directory, LogStoreSettings settings, ParallelIo threads, ParallelIo directories)
-            throws IOException {
-        settings.requireFileDescriptors(io, 1);
-        try {
-            SpaceReserve.releaseForStartup(io, directory, settings.reserveBytes() / 2);
-            return RecoveredStore.recover(
-                    io,
-                    directory,
-                    journalSettings(settings),
-                    settings.segments(),
-                    settings.memoryBytes(),
-                    threads,
-                    directories);
-        } catch (AccessDeniedException e) {
-            throw DataDirectory.accessDenied(directory, e);
-        } catch (IOException e) {
-            throw new IOException(
-                    "the disk of " + directory + " has too little space to create or replay the journal ("
-                            + DiskFull.rethrowUnlessFull(e).getMessage()
-                            + "); free space outside the data directory, and start the broker again",
-                    e);
+    private static JournaledLogStore only(DirectoryStore directory) throws IOException {
+        if (directory.stores().size() == 1) {
+            return directory.stores().getFirst();
         }
+        for (JournaledLogStore store : directory.stores()) {
+            store.close();
+        }
+        throw new IOException(directory.directory() + " has several journals; open it as a DirectoryStore");
     }
 
-    private static JournalSettings journalSettings(LogStoreSettings settings) {
-        int fileBytes = settings.journalFileBytes();
-        int stagingBytes = Integer.highestOneBit(settings.segments().bufferBytes() / STAGING_DIVISOR);
-        return new JournalSettings(fileBytes, settings.journalFiles(), Math.min(stagingBytes, fileBytes));
-    }
-
-    private void startThreads(Path directory) {
-        StorageThread journalWork = new StorageThread(
-                "balsa-journal " + directory.getFileName(), () -> commit.runOnce() ? 0 : commit.idleNanos());
+    void startThreads() {
+        String name = layout.root().getFileName() + (number == 0 ? "" : " " + number);
+        StorageThread journalWork =
+                new StorageThread("balsa-journal " + name, () -> commit.runOnce() ? 0 : commit.idleNanos());
         StorageThread backgroundWork =
-                new StorageThread("balsa-segments " + directory.getFileName(), () -> background.runOnce(clock.nanos()));
+                new StorageThread("balsa-segments " + name, () -> background.runOnce(clock.nanos()));
         journalThread = journalWork;
         backgroundThread = backgroundWork;
         journalWork.start();
@@ -508,19 +451,26 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return recoveredGroups;
     }
 
-    @Override
     public List<PartitionLog> logs() {
         return List.copyOf(replicas.groups());
     }
 
-    @Override
     public int groupCount() {
         return replicas.groups().size();
     }
 
     @Override
-    public Path directory() {
-        return layout.root();
+    public int number() {
+        return number;
+    }
+
+    void requireNoConflict(List<GroupDescriptor> descriptors) throws IOException {
+        replicas.requireNoConflict(descriptors);
+    }
+
+    /** Whether the group must be created in this journal, so that its record follows those of a predecessor. */
+    boolean holds(GroupDescriptor descriptor) {
+        return replicas.holds(descriptor);
     }
 
     /** Creates replicas durably. Blocks. Creating a group that exists with the same descriptor returns it. */
@@ -556,7 +506,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private void requireJournalSpace(int groups) throws IOException {
         if (reserve.isReadOnly()
                 && (long) groups * LogStoreSettings.JOURNAL_BYTES_PER_GROUP > journal.freeBytes() / 2) {
-            throw new IOException(layout.journal() + " cannot grow: No space left on device");
+            throw new IOException(layout.journal(number) + " cannot grow: No space left on device");
         }
     }
 
@@ -597,17 +547,14 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return recoveredPosition;
     }
 
-    @Override
     public Set<List<ReplicaId>> recoveredVoters() {
         return recoveredVoters;
     }
 
-    @Override
     public Set<List<ReplicaId>> recoveredControllerVoters() {
         return recoveredControllerVoters;
     }
 
-    @Override
     public RecoveryReport recoveryReport() {
         return report;
     }
@@ -630,7 +577,6 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 copier.copiedBytes());
     }
 
-    @Override
     public StoreHealth health() {
         if (failure.hasFailed()) {
             return StoreHealth.FAILED;
@@ -641,17 +587,11 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return commit.isCongested(copyBytes.get()) ? StoreHealth.CONGESTED : StoreHealth.OPEN;
     }
 
-    /** The entries that are queued, or not in a segment yet. Thread-safe. */
-    public long heapBytes() {
-        return commit.queuedBytes() + copyBytes.get() + tailBytes.sum();
-    }
-
-    /** Applies backpressure earlier than the settings ask for, so that {@link #heapBytes} stays near this. */
+    /** Applies backpressure earlier than the settings ask for, so that the entries in memory stay near this. */
     public void limitHeap(long bytes) {
         commit.limitHeap(bytes);
     }
 
-    @Override
     public long syncNanos() {
         return syncs.nanos();
     }
@@ -666,16 +606,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return syncs.isSlow();
     }
 
-    @Override
     public void setBrokerSlow(boolean isSlow) {
         isBrokerSlow = isSlow;
-    }
-
-    @Override
-    public Space space() {
-        long logBytes =
-                bytesByTopic().values().stream().mapToLong(Long::longValue).sum();
-        return new Space(logBytes + journal.fileCount() * journalFileBytes, reserve.availableBytes());
     }
 
     @Override
@@ -688,12 +620,10 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return commit.probeSync();
     }
 
-    @Override
     public @Nullable PartitionLog log(RaftGroupId group) {
         return replicas.get(group);
     }
 
-    @Override
     public Map<String, Long> bytesByTopic() {
         return replicas.sizes().bytesByTopic();
     }
@@ -701,11 +631,6 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     /** Logs with known corrupt ranges. Thread-safe. */
     public List<PartitionLog> corruptLogs() {
         return List.copyOf(scrubber.corruptLogs());
-    }
-
-    @Override
-    public List<CorruptRange> corruption() {
-        return corruptLogs().stream().flatMap(log -> log.corruption().stream()).toList();
     }
 
     /** The cause of the directory's failure, or null while it is healthy. */
@@ -799,13 +724,13 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
 
     private void closeFiles() throws IOException {
         filesClosed = true;
-        reserve.close();
-        try (pool;
-                journal) {
+        try (journal) {
             for (ReplicaLog group : replicas.groups()) {
                 group.compacted().close();
                 group.segments().close();
             }
+        } finally {
+            shared.release();
         }
     }
 }

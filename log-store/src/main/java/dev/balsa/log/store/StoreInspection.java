@@ -2,6 +2,7 @@ package dev.balsa.log.store;
 
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.compaction.PrefixInspection;
+import dev.balsa.log.directory.JournalMarker;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.journal.JournalInspection;
@@ -15,6 +16,8 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -26,30 +29,32 @@ public final class StoreInspection implements AutoCloseable {
     private final FileIo io;
     private final StoreLayout layout;
     private final DataDirectory.Identity identity;
-    private final JournalInspection journal;
+    private final int recordedJournals;
+    private final List<JournalInspection> journals = new ArrayList<>();
 
-    private StoreInspection(FileIo io, StoreLayout layout, DataDirectory.Identity identity, JournalInspection journal) {
+    private StoreInspection(FileIo io, StoreLayout layout, DataDirectory.Identity identity, int recordedJournals) {
         this.io = io;
         this.layout = layout;
         this.identity = identity;
-        this.journal = journal;
+        this.recordedJournals = recordedJournals;
     }
 
     /**
      * A replica according to its latest journal record.
      *
+     * @param journal the number of its journal
      * @param position the checkpointed end of its segments
      * @param sinceLsn its records in earlier frames are superseded
      * @param directEntries entries after {@code position} for which the journal holds only a reference
      */
     public record Replica(
-            GroupDescriptor descriptor, SegmentPosition position, long sinceLsn, List<EntryRefs> directEntries) {
-        private Replica(GroupDescriptor descriptor, SegmentPosition position, long sinceLsn) {
-            this(descriptor, position, sinceLsn, List.of());
+            int journal, GroupDescriptor descriptor, SegmentPosition position, long sinceLsn, List<EntryRefs> directEntries) {
+        private Replica(int journal, GroupDescriptor descriptor, SegmentPosition position, long sinceLsn) {
+            this(journal, descriptor, position, sinceLsn, List.of());
         }
 
         private Replica with(DirectEntryTracker tracker) {
-            return new Replica(descriptor, position, sinceLsn, tracker.after(group(), position, sinceLsn));
+            return new Replica(journal, descriptor, position, sinceLsn, tracker.after(group(), position, sinceLsn));
         }
 
         public RaftGroupId group() {
@@ -69,35 +74,71 @@ public final class StoreInspection implements AutoCloseable {
     public static StoreInspection open(FileIo io, Path directory) throws IOException {
         DataDirectory.Identity identity = DataDirectory.readIdentity(io, directory);
         StoreLayout layout = new StoreLayout(directory);
-        return new StoreInspection(
-                io, layout, identity, JournalInspection.open(io, layout.journal(), identity.journalOwner()));
+        StoreInspection store = new StoreInspection(io, layout, identity, JournalMarker.read(io, layout));
+        try {
+            int count = Math.max(1, JournalMarker.countWithUnrecorded(io, layout, store.recordedJournals));
+            for (int number = 0; number < count; number++) {
+                store.journals.add(JournalInspection.open(io, layout.journal(number), identity.journalOwner(number)));
+            }
+            return store;
+        } catch (IOException | RuntimeException e) {
+            store.close();
+            throw e;
+        }
     }
 
     public DataDirectory.Identity identity() {
         return identity;
     }
 
-    public JournalInspection journal() {
-        return journal;
+    /** By number. */
+    public List<JournalInspection> journals() {
+        return List.copyOf(journals);
+    }
+
+    /** The name of a journal's directory. */
+    public String journalName(int number) {
+        return String.valueOf(layout.journal(number).getFileName());
+    }
+
+    /** Describes the signs of a lost journal, whose replicas {@link #replicas} would lack. Empty if there are none. */
+    public List<String> lostJournals() throws IOException {
+        List<String> problems = new ArrayList<>();
+        for (int number = 0; number < journals.size(); number++) {
+            if (number < recordedJournals && journals.get(number).isUnused()) {
+                problems.add(JournalMarker.missingJournal(layout, number));
+            } else if (number >= recordedJournals && !replicas(number).isEmpty()) {
+                problems.add(JournalMarker.uncountedJournal(layout, number));
+            }
+        }
+        return problems;
     }
 
     /** Replicas that exist, by id. */
     public List<Replica> replicas() throws IOException {
+        List<Replica> replicas = new ArrayList<>();
+        for (int number = 0; number < journals.size(); number++) {
+            replicas.addAll(replicas(number));
+        }
+        return replicas.stream().sorted(Comparator.comparing(Replica::group)).toList();
+    }
+
+    private List<Replica> replicas(int journal) throws IOException {
         Map<RaftGroupId, Replica> replicas = new TreeMap<>();
         DirectEntryTracker tracker = new DirectEntryTracker();
-        journal.frames((frame, records) -> {
+        journals.get(journal).frames((frame, records) -> {
             for (JournalRecord record : records) {
                 tracker.apply(frame.lsn(), record);
                 switch (record) {
                     case JournalRecord.GroupCreated created ->
                         replicas.put(
-                                created.group(), new Replica(created.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
+                                created.group(), new Replica(journal, created.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
                     case JournalRecord.GroupState state ->
                         replicas.put(
-                                state.group(), new Replica(state.descriptor(), state.position(), state.sinceLsn()));
+                                state.group(), new Replica(journal, state.descriptor(), state.position(), state.sinceLsn()));
                     case JournalRecord.LogReset reset ->
                         replicas.put(
-                                reset.group(), new Replica(reset.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
+                                reset.group(), new Replica(journal, reset.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
                     case JournalRecord.GroupDropped drop -> replicas.remove(drop.group());
                     case JournalRecord.HardStateSet ignored -> {}
                     case JournalRecord.Entries ignored -> {}
@@ -149,7 +190,7 @@ public final class StoreInspection implements AutoCloseable {
 
     private void replay(Replica replica, SegmentInspection segments, EntryVisitor appended, LongConsumer truncated)
             throws IOException {
-        journal.frames((frame, records) -> {
+        journals.get(replica.journal()).frames((frame, records) -> {
             for (JournalRecord record : records) {
                 if (frame.lsn() < replica.sinceLsn() || !record.group().equals(replica.group())) {
                     continue;
@@ -186,6 +227,8 @@ public final class StoreInspection implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        journal.close();
+        for (JournalInspection journal : journals) {
+            journal.close();
+        }
     }
 }

@@ -79,7 +79,8 @@ public final class GroupCommit {
     private final AtomicLong hintDeadlineNanos = new AtomicLong(NO_DEADLINE);
     private final Queue<CompletableFuture<Void>> drained = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable CompletableFuture<Void>> syncProbe = new AtomicReference<>();
-    private final AtomicLong queuedBytes = new AtomicLong();
+    /** Of all journals of the directory, like {@link #tailBytes}. */
+    private final AtomicLong queuedBytes;
     /** Leaves out large entries: several leaders can send one at the same moment, before backpressure applies. */
     private final AtomicLong regularBytes = new AtomicLong();
     /** Number of queued writes without data. A vote must not be blocked by an earlier batch that lacks space. */
@@ -118,6 +119,7 @@ public final class GroupCommit {
             DirectSegmentWrites directWrites,
             StoreFailure failure,
             Background background,
+            AtomicLong queuedBytes,
             LongAdder tailBytes,
             Runnable wakeJournal) {
         this.journal = journal;
@@ -126,6 +128,7 @@ public final class GroupCommit {
         this.clock = clock;
         this.scheduler = scheduler;
         this.background = background;
+        this.queuedBytes = queuedBytes;
         this.tailBytes = tailBytes;
         this.wakeJournal = wakeJournal;
         this.queueBytes = queueBytes;

@@ -4,7 +4,7 @@ import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.List;
 
-/** The logs of all groups of a broker, and the journals through which they are written: one for each data directory. */
+/** The logs of all groups of a broker, and the journals through which they are written. */
 public interface LogStore extends AutoCloseable {
     /** Groups recovered at startup, metadata group first. */
     List<GroupLog> groups();

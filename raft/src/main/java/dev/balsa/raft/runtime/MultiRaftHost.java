@@ -377,7 +377,7 @@ public final class MultiRaftHost implements RaftHost {
 
     /** Returns the position of the group's event loop in {@link #loopExecutors}. Thread-safe. */
     public int loopNumber(RaftGroupId id) {
-        return Math.floorMod(Long.hashCode(id.value()), loops.size());
+        return id.shard(loops.size());
     }
 
     /** Reports only the first failure, since several loops may observe the same one. */

@@ -9,8 +9,8 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.log.JournalStatus;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -105,8 +105,8 @@ public final class BrokerInspector {
         private final String topic;
         private final long deadlineNanos = clock.nanos() + TIMEOUT.toNanos();
         private final long metadataVersion = sources.metadata().image().version();
-        private final List<Future<Void>> syncs = sources.logs().directories().stream()
-                .map(LogDirectory::probeSync)
+        private final List<Future<Void>> syncs = sources.logs().journalStatuses().stream()
+                .map(JournalStatus::probeSync)
                 .toList();
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
         private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();

@@ -8,6 +8,7 @@ import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.replication.reassignment.Successors;
+import dev.balsa.log.JournalStatus;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.SyncTimes;
 import dev.balsa.proto.internal.v1.GetLoadRequest;
@@ -67,7 +68,7 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
     private final PeerLoads peerLoads;
     private final LoadMeter meter = new LoadMeter();
     private final SlownessDetector detector = new SlownessDetector();
-    private final Map<LogDirectory, SyncTimes> syncTimes = new HashMap<>();
+    private final Map<JournalStatus, SyncTimes> syncTimes = new HashMap<>();
 
     /** Completes with the time at which the last event loop ran it. */
     private @Nullable CompletableFuture<Long> probe;
@@ -152,24 +153,29 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
         }
         meter.sample(
                 nowMs - verdict.atMs(),
-                sources.directories().stream()
+                journals()
                         .mapToLong(this::measureSyncMs)
                         .max()
                         .orElse(0),
                 sources.overloadSignals().stream().anyMatch(BooleanSupplier::getAsBoolean));
     }
 
-    private long measureSyncMs(LogDirectory directory) {
-        long latestMs = TimeUnit.NANOSECONDS.toMillis(directory.latestSyncNanos());
-        SyncTimes times = directory.syncTimes();
-        boolean hasWritten = !times.equals(syncTimes.put(directory, times));
+    private Stream<JournalStatus> journals() {
+        return sources.directories().stream().flatMap(directory -> directory.journals().stream());
+    }
+
+    /** Per journal, because the last fsync of an idle one can be old while the others write. */
+    private long measureSyncMs(JournalStatus journal) {
+        long latestMs = TimeUnit.NANOSECONDS.toMillis(journal.latestSyncNanos());
+        SyncTimes times = journal.syncTimes();
+        boolean hasWritten = !times.equals(syncTimes.put(journal, times));
         if (hasWritten) {
             return latestMs;
         }
         if (latestMs < PROBED_SYNC_MS) {
             return 0;
         }
-        var _ = directory.probeSync();
+        var _ = journal.probeSync();
         return latestMs;
     }
 
@@ -184,7 +190,7 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
                         : connectedPeers().map(BrokerRegistration::id).toList());
         Set<Integer> faster = peerLoads.faster();
         boolean isOutlier = !faster.isEmpty() && isMajority(faster);
-        boolean hasSlowSyncs = sources.directories().stream().anyMatch(LogDirectory::hasSlowSyncs);
+        boolean hasSlowSyncs = journals().anyMatch(JournalStatus::hasSlowSyncs);
         Optional<Slowness> slowness = detector.update(nowMs, hasSlowSyncs, isOutlier);
         if (successors.update(slowness.isPresent() && isOutlier ? faster : Set.of(), peerLoads.withCapacity())) {
             sources.wakeReplicas().run();

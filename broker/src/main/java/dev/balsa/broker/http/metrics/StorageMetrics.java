@@ -4,6 +4,7 @@ import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.log.JournalStatus;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.StoreHealth;
@@ -73,6 +74,9 @@ public final class StorageMetrics implements MetricSource {
         StoreStats stats = store.stats();
         samples.add(Metric.LOG_FSYNC_DURATION_SECONDS, store.syncTimes(), directory);
         samples.add(Metric.LOG_JOURNAL_WRITTEN_BYTES, (double) stats.writtenBytes(), directory);
+        for (JournalStatus journal : store.journals()) {
+            samples.add(Metric.LOG_JOURNAL_FRAMES, (double) journal.stats().frames(), directory, Integer.toString(journal.number()));
+        }
         samples.add(Metric.LOG_COPIED_BYTES, (double) stats.copiedBytes(), directory);
         samples.add(Metric.LOG_QUEUED_BYTES, (double) stats.queuedBytes(), directory);
         StoreHealth health = store.health();

@@ -240,7 +240,7 @@ final class SteppedCluster implements ObjectStorage {
                 tasks.pollFirstEntry().getValue().forEach(Runnable::run);
             }
             host.iterate(clock.nanos());
-            JournaledLogStore directory = (JournaledLogStore) logs.directories().getFirst();
+            JournaledLogStore directory = (JournaledLogStore) logs.journals().getFirst();
             directory.stepJournal();
             if (writesSegments) {
                 directory.stepBackground();

@@ -38,6 +38,7 @@ public final class Brokers implements AutoCloseable {
             Map.entry("group.min.session.timeout.ms", "1000"),
             Map.entry("group.share.heartbeat.interval.ms", "1000"),
             Map.entry("group.share.session.timeout.ms", "6000"),
+            Map.entry("journal.count", "1"),
             Map.entry("journal.file.bytes", "4MiB"),
             Map.entry("journal.preallocate", "false"),
             Map.entry("offsets.topic.num.partitions", "3"),
