@@ -208,12 +208,24 @@ def read_partition(directory, group, checkpoint):
     return entries, records
 
 
+def count_journals(directory):
+    counts = [int(name.split(".")[2]) for name in os.listdir(directory) if name.startswith("balsa.journals.")]
+    require(counts, "balsa.journals.<count> is missing")
+    return max(counts)
+
+
 def main(directory):
     identity = read_identity(directory)
     directory_id = uuid.UUID(identity.get("directory.id", identity["incarnation"])).int
     owner = (directory_id >> 64) ^ (directory_id & 0xFFFFFFFFFFFFFFFF)
-    replicas, counts, frames = read_journal(os.path.join(directory, "journal"), owner)
-    print(f"broker {identity['broker.id']}: {frames} frames in the journal, {counts}")
+    replicas = {}
+    for number in range(count_journals(directory)):
+        name = f"journal-{number}" if number else "journal"
+        require(os.path.isdir(os.path.join(directory, name)), f"{name} is missing")
+        found, counts, frames = read_journal(os.path.join(directory, name), owner ^ number << 32)
+        require(found.keys().isdisjoint(replicas), f"{name} has a replica of another journal")
+        replicas.update(found)
+        print(f"broker {identity['broker.id']}: {frames} frames in {name}, {counts}")
     corrupt = 0
     for group, (name, checkpoint) in sorted(replicas.items()):
         try:

@@ -129,11 +129,12 @@ class LogDirectoriesTest {
     @Test
     void retriedCreateDoesNotDuplicateReplicas() throws IOException {
         LogDirectories logs = open();
-        // The third replica goes to the third directory, which is temporarily full.
+        // The third replica goes to the third directory, which is too full to move a leftover aside.
+        disk.createDirectories(C.resolve("topics/t-3"));
         disk.fail(
                 "No space left on device",
                 1,
-                attempt -> attempt.operation() == DiskOperation.CREATE
+                attempt -> attempt.operation() == DiskOperation.RENAME
                         && attempt.path().startsWith(C));
         assertThrows(IOException.class, () -> logs.create(descriptors(1, 2, 3)));
         assertNotNull(logs.log(new RaftGroupId(1)));

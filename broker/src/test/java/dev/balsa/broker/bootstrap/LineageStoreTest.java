@@ -1,7 +1,9 @@
 package dev.balsa.broker.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
@@ -59,6 +61,13 @@ class LineageStoreTest {
         assertEquals(
                 new LineageRelation.Forked(Set.of(), 0, false, true),
                 LineageRelation.of(remembered, start(disk).own()));
+    }
+
+    @Test
+    void addedJournalIsNoRollbackButEachJournalMustReachItsPosition() {
+        assertTrue(LineageRelation.reaches(List.of(7L, 0L), List.of(7L)));
+        assertFalse(LineageRelation.reaches(List.of(9L), List.of(7L, 1L)));
+        assertFalse(LineageRelation.reaches(List.of(100L, 4L), List.of(7L, 5L)));
     }
 
     @Test

@@ -143,9 +143,9 @@ class BrokerStartTest {
     @Test
     void lostMetadataLogIsNotRecreated() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
-            awaitReady(brokers.start(1));
+            awaitReady(brokers.option("journal.count", "1").start(1));
             brokers.stop(1);
-            for (String part : List.of("journal", "topics", "balsa.replicas")) {
+            for (String part : List.of("journal", "topics", "balsa.journals.1")) {
                 delete(brokers.directory(1).resolve(part));
             }
             assertRejected(brokers.options(1), "the metadata log is gone");

@@ -37,7 +37,7 @@ class DiskFaultsTest {
 
     @BeforeEach
     void start() throws Exception {
-        brokers = new LocalBrokers(directory, 3, 3);
+        brokers = new LocalBrokers(directory, 3, 3).option("journal.count", "2");
         for (int id = 1; id <= 3; id++) {
             disks.put(id, new ScriptedDisk());
             brokers.start(id, disk(id));

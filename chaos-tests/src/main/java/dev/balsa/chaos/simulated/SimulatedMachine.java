@@ -68,6 +68,7 @@ final class SimulatedMachine {
     static final Path DATA = Path.of("/data");
     private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
+    private static final double LATE_JOURNAL_CHANCE = 0.15;
     private static final long BACKGROUND_INTERVAL_US = 10_000;
     private static final long RESTART_DELAY_US = 500_000;
     private static final int MAX_ITERATIONS = 100_000;
@@ -127,6 +128,7 @@ final class SimulatedMachine {
     private boolean hasJournal;
     private boolean isJournalDue;
     private boolean isJournalIdle;
+    private int maxJournals;
     private boolean isIterationDue;
     private boolean hasIterated;
     private boolean isLoopStuck;
@@ -274,6 +276,11 @@ final class SimulatedMachine {
     /** Adds broker options for the following starts. */
     void addOptions(Map<String, String> options) {
         extraOptions.putAll(options);
+    }
+
+    /** Makes each following start draw its {@code journal.count}: up to this maximum, or one per event loop. */
+    void varyJournals(int max) {
+        maxJournals = max;
     }
 
     int eventLoops() {
@@ -436,6 +443,9 @@ final class SimulatedMachine {
             return;
         }
         starts++;
+        if (maxJournals > 0) {
+            extraOptions.put("journal.count", Integer.toString(random.between(0, maxJournals)));
+        }
         operationsAtStart = disk.operations();
         fatal = null;
         halts = new ReplicaHalts();
@@ -644,10 +654,17 @@ final class SimulatedMachine {
         journal.in(random.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
             isJournalDue = false;
             boolean hasWritten = false;
-            for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
-                hasWritten |= store.stepJournal(1_000_000L * syncDelayMs);
+            boolean isLate = false;
+            List<JournaledLogStore> stores = Objects.requireNonNull(platform).stores();
+            for (JournaledLogStore store : stores) {
+                // Journals have their own threads, so a later write can become durable first.
+                if (stores.size() > 1 && syncDelayMs == 0 && random.chance(LATE_JOURNAL_CHANCE)) {
+                    isLate = true;
+                } else {
+                    hasWritten |= store.stepJournal(1_000_000L * syncDelayMs);
+                }
             }
-            isJournalIdle = !hasWritten;
+            isJournalIdle = !hasWritten && !isLate;
             if (hasWritten && process != null) {
                 process.cpu().charge(CpuCosts.JOURNAL_WRITE_NANOS);
             }

@@ -110,6 +110,7 @@ public final class SimulatedRun {
             Randomness loops = world.random("loops");
             machines.forEach(
                     machine -> machine.addOptions(Map.of("raft.loops", Integer.toString(loops.between(1, MAX_LOOPS)))));
+            machines.forEach(machine -> machine.varyJournals(MAX_LOOPS));
         }
         if (features.contains(Feature.WORKER_PAUSES)) {
             world.pauses().enable(WorkerPauses.random(world.random("worker-pauses")));

@@ -162,6 +162,14 @@ class LogCommandTest {
     }
 
     @Test
+    void reportsALostJournal() throws IOException {
+        Files.move(directory.resolve("balsa.journals.1"), directory.resolve("balsa.journals.2"));
+
+        assertNotEquals(0, run("verify", directory.toString()).exitCode());
+        assertNotEquals(0, run("dump", "--records", directory.toString()).exitCode());
+    }
+
+    @Test
     void failsForAPartitionThatIsNotThere() {
         assertNotEquals(
                 0,

@@ -1,6 +1,7 @@
 package dev.balsa.log.mutant;
 
 import dev.balsa.log.HistoryProbe;
+import dev.balsa.log.JournalsProbe;
 import dev.balsa.log.LogResetProbe;
 import dev.balsa.log.journal.ClassifierProbe;
 import dev.balsa.mutation.MutantCompiler.Edit;
@@ -110,6 +111,41 @@ final class Mutants {
                                             + "                lsn = recordLoss(lsn, provenLsn, \"a later frame proves that this was synced\");\n",
                                     ""),
                             new Edit("if (!corruption.isEmpty()) {", "if (lsn < 0) {"))),
+            new Mutant(
+                    "drop-deletes-the-group-of-another-journal",
+                    LOG + "recovery/GroupDirectories.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("dropped.removeAll(alive.keySet());", ""))),
+            new Mutant(
+                    "groups-of-other-journals-are-orphans",
+                    LOG + "recovery/DirectoryRecovery.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("new GroupDirectories(io, layout, journals)", "new GroupDirectories(io, layout, journals.subList(0, 1))"))),
+            new Mutant(
+                    "drop-finished-before-its-journal-is-resumed",
+                    LOG + "recovery/DirectoryRecovery.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("resumed.add(journal.resume());", "resumed.add(journal.resume());\ndirectories.finishDrops();"))),
+            new Mutant(
+                    "smaller-setting-loses-journals",
+                    LOG + "recovery/DirectoryRecovery.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("Math.max(recorded, active)", "active"))),
+            new Mutant(
+                    "journals-counted-before-they-are-durable",
+                    LOG + "recovery/DirectoryRecovery.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("JournalMarker.record(io, layout, recorded, count);", ""), new Edit("directories.moveOrphans(threads.apply(IO_PARALLELISM));", "directories.moveOrphans(threads.apply(IO_PARALLELISM));\nJournalMarker.record(io, layout, recorded, count);"))),
+            new Mutant(
+                    "journals-counted-before-their-names-are-durable",
+                    LOG + "directory/JournalMarker.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("io.syncDirectory(layout.root());\n            if (recorded == 0)", "if (recorded == 0)"))),
+            new Mutant(
+                    "journal-count-not-synced",
+                    LOG + "directory/JournalMarker.java",
+                    JournalsProbe.class,
+                    List.of(new Edit("unsynced.\n        io.syncDirectory(layout.root());", "unsynced."))),
             new Mutant(
                     "log-reset-before-its-record-is-durable",
                     LOG + "recovery/StoreRecovery.java",

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.log.HistoryProbe;
+import dev.balsa.log.JournalsProbe;
 import dev.balsa.log.journal.ClassifierProbe;
 import dev.balsa.mutation.MutantLoader;
 import java.util.List;
@@ -45,7 +46,7 @@ class StoreMutantsTest {
     @Test
     void unmutatedStorePasses() throws Exception {
         try (MutantLoader loader = new MutantLoader(Map.of())) {
-            for (var type : List.of(HistoryProbe.class, ClassifierProbe.class)) {
+            for (var type : List.of(HistoryProbe.class, JournalsProbe.class, ClassifierProbe.class)) {
                 LongFunction<?> probe = (LongFunction<?>) loader.newInstance(type);
                 for (long seed = 1; seed <= 10; seed++) {
                     assertEquals("", probe.apply(seed));

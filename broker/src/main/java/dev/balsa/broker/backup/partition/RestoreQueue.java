@@ -14,7 +14,6 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
@@ -262,11 +261,10 @@ public final class RestoreQueue implements ReplicaInitializer {
             replica.log.expectLargeEntry(Math.toIntExact(object.getSizeBytes()));
         }
         boolean isFull = replica.log.diskState().isFull()
-                || (dependencies.logs() instanceof LogDirectories logs
-                        && logs.directories().stream()
+                || dependencies.logs().directories().stream()
                                 .filter(directory -> directory.log(replica.log.descriptor().group()) != null)
                                 .anyMatch(directory -> directory.space().restorableBytes()
-                                        < Math.max(bufferedBytes, object.getSizeBytes())));
+                                        < Math.max(bufferedBytes, object.getSizeBytes()));
         if (isFull) {
             fail(replica, "the disk of broker " + dependencies.self().brokerId() + " is too full", Cause.SPACE, 0);
         }
