@@ -34,7 +34,8 @@ public record JournalCount(int journals, boolean isAutomatic, int loops) {
      */
     public int fit(int existing, long journalBytes, long totalBytes, long usableBytes) {
         long count = Math.min(journals, existing + usableBytes / FREE_SPACE_DIVISOR / journalBytes);
-        return Math.clamp(isAutomatic ? Math.min(count, totalBytes / VOLUME_DIVISOR / journalBytes) : count, 1, journals);
+        return Math.clamp(
+                isAutomatic ? Math.min(count, totalBytes / VOLUME_DIVISOR / journalBytes) : count, 1, journals);
     }
 
     /**

@@ -194,11 +194,15 @@ public final class LogDirectories implements LogStore {
      * fewer than another contributes 0 for those that it lacks.
      */
     public List<Long> perJournal(ToLongFunction<JournalStatus> value) {
-        int most = stores.stream().mapToInt(store -> store.stores().size()).max().orElseThrow();
+        int most =
+                stores.stream().mapToInt(store -> store.stores().size()).max().orElseThrow();
         List<Long> values = new ArrayList<>();
         for (int number = 0; number < most; number++) {
             for (DirectoryStore store : stores) {
-                values.add(number < store.stores().size() ? value.applyAsLong(store.stores().get(number)) : 0);
+                values.add(
+                        number < store.stores().size()
+                                ? value.applyAsLong(store.stores().get(number))
+                                : 0);
             }
         }
         return values;

@@ -37,6 +37,7 @@ public record RecoveryReport(
                 storedEntries + other.storedEntries,
                 Stream.concat(orphans.stream(), other.orphans.stream()).toList(),
                 journalCorruptions + other.journalCorruptions,
-                Stream.concat(segmentCorruption.stream(), other.segmentCorruption.stream()).toList());
+                Stream.concat(segmentCorruption.stream(), other.segmentCorruption.stream())
+                        .toList());
     }
 }

@@ -174,7 +174,8 @@ final class JournalsHistory {
         created.forEach(group -> uncertain.put(group.descriptor.group(), group));
         List<GroupLog> logs;
         try {
-            logs = store().create(created.stream().map(group -> group.descriptor).toList());
+            logs = store().create(
+                            created.stream().map(group -> group.descriptor).toList());
         } catch (IOException e) {
             assertTrue(disk.isCut(), () -> "cannot create: " + e);
             return;

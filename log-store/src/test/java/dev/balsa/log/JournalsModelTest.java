@@ -1,5 +1,6 @@
 package dev.balsa.log;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Map;
@@ -11,6 +12,13 @@ import org.junit.jupiter.api.Test;
 class JournalsModelTest {
     private static final int HISTORIES = Integer.getInteger("balsa.model.histories", 150);
     private static final long FIRST_SEED = Long.getLong("balsa.model.seed", 20_260_101L);
+
+    @Test
+    void dropIsAtomicAcrossAKillAndAPowerCutDuringRecovery() {
+        for (int seed = 0; seed < 24; seed++) {
+            assertEquals("", new InterruptedDropProbe().apply(seed), "seed " + seed);
+        }
+    }
 
     @Test
     void groupsSurviveEveryCrashAndEveryChangeOfTheJournalCount() {

@@ -59,7 +59,8 @@ class LogDirectoriesTest {
     private LogDirectories open() throws IOException {
         List<DirectoryStore> stores = new ArrayList<>();
         for (Path path : ALL) {
-            stores.add(DirectoryStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos, new BackgroundScheduler(() -> nowNanos)));
+            stores.add(DirectoryStore.openManual(
+                    disk, path, StoreFixture.SMALL, () -> nowNanos, new BackgroundScheduler(() -> nowNanos)));
         }
         LogDirectories opened = new LogDirectories(disk, stores, new BackgroundScheduler(() -> nowNanos));
         open = opened;

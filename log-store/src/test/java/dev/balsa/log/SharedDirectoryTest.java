@@ -136,7 +136,9 @@ class SharedDirectoryTest {
         assertEquals(List.of(List.of(0L, 2L, 3L, 5L), List.of(1L, 4L)), placement(store));
 
         store = start(3);
-        assertSame(store.log(new RaftGroupId(2)), store.create(List.of(StoreFixture.descriptor(2))).getFirst());
+        assertSame(
+                store.log(new RaftGroupId(2)),
+                store.create(List.of(StoreFixture.descriptor(2))).getFirst());
         create(store, 8);
         assertEquals(List.of(List.of(0L, 2L, 3L, 5L), List.of(1L, 4L), List.of(8L)), placement(store));
 

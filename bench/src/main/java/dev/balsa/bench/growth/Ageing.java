@@ -111,7 +111,8 @@ public final class Ageing extends ClusterScenario {
         curves.add(
                 "Disk without journal and server log, MiB",
                 minute,
-                Machine.fileMib(directory, name -> !name.matches("journal(-[0-9]+)?") && !name.startsWith("server.log")));
+                Machine.fileMib(
+                        directory, name -> !name.matches("journal(-[0-9]+)?") && !name.startsWith("server.log")));
     }
 
     /** Measures from the start of the process after kill -9 until it serves metadata. */

@@ -40,7 +40,8 @@ public final class Restart extends ClusterScenario {
     @Override
     protected void measure(Trial trial) throws Exception {
         int partitions = trial.scaled(1_000);
-        try (BalsaCluster cluster = balsa(trial, "journal.count=1", "journal.file.bytes=64MiB", "journal.files=" + JOURNAL_FILES)) {
+        try (BalsaCluster cluster =
+                balsa(trial, "journal.count=1", "journal.file.bytes=64MiB", "journal.files=" + JOURNAL_FILES)) {
             cluster.start();
             cluster.createTopic(TOPIC, partitions, Map.of());
             Path data = cluster.processes().brokerDirectory(VICTIM).resolve("data");
@@ -92,7 +93,8 @@ public final class Restart extends ClusterScenario {
 
     private static double journalMib(Path data) throws IOException {
         try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), data)) {
-            return store.journals().stream().flatMap(journal -> journal.files().stream())
+            return store.journals().stream()
+                            .flatMap(journal -> journal.files().stream())
                             .mapToDouble(file -> file.intact())
                             .sum()
                     * BLOCK_BYTES

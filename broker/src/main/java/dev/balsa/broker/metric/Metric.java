@@ -105,7 +105,11 @@ public enum Metric {
 
     LOG_FSYNC_DURATION_SECONDS(Type.HISTOGRAM, "Time to write and fsync one journal frame.", "directory"),
     LOG_JOURNAL_WRITTEN_BYTES(Type.COUNTER, "Bytes written to the journal.", "directory"),
-    LOG_JOURNAL_FRAMES(Type.COUNTER, "Frames written to each journal of a directory, with one fsync each.", "directory", "journal"),
+    LOG_JOURNAL_FRAMES(
+            Type.COUNTER,
+            "Frames written to each journal of a directory, with one fsync each.",
+            "directory",
+            "journal"),
     LOG_COPIED_BYTES(
             Type.COUNTER, "Bytes that new or lagging replicas copied to segments, bypassing the journal.", "directory"),
     LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),

@@ -147,7 +147,8 @@ final class BrokerMonitoring {
     /** Only a journal that has written nothing since the last probe gets an extra fsync. */
     private static Probe diskProbe(LogDirectory store, JournalStatus journal) {
         AtomicLong lastPosition = new AtomicLong(-1);
-        String name = "the disk of " + store.directory() + (journal.number() == 0 ? "" : " (journal " + journal.number() + ")");
+        String name = "the disk of " + store.directory()
+                + (journal.number() == 0 ? "" : " (journal " + journal.number() + ")");
         return new Probe(Component.DISK, name, () -> {
             long position = journal.journalPosition();
             return lastPosition.getAndSet(position) == position

@@ -80,13 +80,13 @@ record BrokerStorage(
                 () -> dependencies.platform().state(dependencies.files(), path.resolve("state"), heap));
         dependencies.platform().runDetached("balsa-open-state", opening);
         JournalCount journals = settings.journalCount(
-                Runtime.getRuntime().availableProcessors(), dependencies.platform().heapBytes());
+                Runtime.getRuntime().availableProcessors(),
+                dependencies.platform().heapBytes());
         LogStoreSettings store = settings.store(heap).withJournalCount(journals);
         LogDirectories logs;
         try {
             logs = opened.add(
-                    "log store",
-                    dependencies.platform().logs(dependencies.files(), directories.paths(), store));
+                    "log store", dependencies.platform().logs(dependencies.files(), directories.paths(), store));
         } catch (IOException | RuntimeException e) {
             awaitAndClose(opening);
             throw e;

@@ -63,7 +63,8 @@ public final class JournalMarker {
 
     /** Describes a journal that holds groups and was not counted. */
     public static String uncountedJournal(StoreLayout layout, int number) {
-        return layout.journal(number) + " is in use, but no file " + layout.root().resolve(PREFIX + "<count>")
+        return layout.journal(number) + " is in use, but no file "
+                + layout.root().resolve(PREFIX + "<count>")
                 + " counts it: that file was removed or replaced, so other journals may be missing too";
     }
 

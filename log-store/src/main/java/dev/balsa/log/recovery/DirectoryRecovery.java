@@ -113,7 +113,8 @@ public final class DirectoryRecovery {
     /** Returns the journals by number. Those that an interrupted start left beyond them are only checked. */
     private List<StoreRecovery> readCatalogs(ParallelIo perJournal) throws IOException {
         int found = Math.max(count, JournalMarker.countWithUnrecorded(io, layout, recorded));
-        List<StoreRecovery> journals = perJournal.map(IntStream.range(0, found).boxed().toList(), this::readCatalog);
+        List<StoreRecovery> journals =
+                perJournal.map(IntStream.range(0, found).boxed().toList(), this::readCatalog);
         for (StoreRecovery unused : journals.subList(count, found)) {
             opened.remove(unused);
             unused.close();
@@ -123,7 +124,8 @@ public final class DirectoryRecovery {
 
     private StoreRecovery readCatalog(int number) throws IOException {
         boolean isRecorded = number < recorded;
-        boolean wasUsed = isRecorded || (number == 0 && !io.list(layout.topics()).isEmpty());
+        boolean wasUsed =
+                isRecorded || (number == 0 && !io.list(layout.topics()).isEmpty());
         if (wasUsed && !io.exists(layout.journal(number))) {
             throw incomplete(JournalMarker.missingJournal(layout, number));
         }

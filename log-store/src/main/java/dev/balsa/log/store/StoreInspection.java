@@ -48,7 +48,11 @@ public final class StoreInspection implements AutoCloseable {
      * @param directEntries entries after {@code position} for which the journal holds only a reference
      */
     public record Replica(
-            int journal, GroupDescriptor descriptor, SegmentPosition position, long sinceLsn, List<EntryRefs> directEntries) {
+            int journal,
+            GroupDescriptor descriptor,
+            SegmentPosition position,
+            long sinceLsn,
+            List<EntryRefs> directEntries) {
         private Replica(int journal, GroupDescriptor descriptor, SegmentPosition position, long sinceLsn) {
             this(journal, descriptor, position, sinceLsn, List.of());
         }
@@ -132,13 +136,16 @@ public final class StoreInspection implements AutoCloseable {
                 switch (record) {
                     case JournalRecord.GroupCreated created ->
                         replicas.put(
-                                created.group(), new Replica(journal, created.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
+                                created.group(),
+                                new Replica(journal, created.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
                     case JournalRecord.GroupState state ->
                         replicas.put(
-                                state.group(), new Replica(journal, state.descriptor(), state.position(), state.sinceLsn()));
+                                state.group(),
+                                new Replica(journal, state.descriptor(), state.position(), state.sinceLsn()));
                     case JournalRecord.LogReset reset ->
                         replicas.put(
-                                reset.group(), new Replica(journal, reset.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
+                                reset.group(),
+                                new Replica(journal, reset.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
                     case JournalRecord.GroupDropped drop -> replicas.remove(drop.group());
                     case JournalRecord.HardStateSet ignored -> {}
                     case JournalRecord.Entries ignored -> {}

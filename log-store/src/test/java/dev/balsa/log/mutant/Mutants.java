@@ -1,6 +1,7 @@
 package dev.balsa.log.mutant;
 
 import dev.balsa.log.HistoryProbe;
+import dev.balsa.log.InterruptedDropProbe;
 import dev.balsa.log.JournalsProbe;
 import dev.balsa.log.LogResetProbe;
 import dev.balsa.log.journal.ClassifierProbe;
@@ -120,12 +121,16 @@ final class Mutants {
                     "groups-of-other-journals-are-orphans",
                     LOG + "recovery/DirectoryRecovery.java",
                     JournalsProbe.class,
-                    List.of(new Edit("new GroupDirectories(io, layout, journals)", "new GroupDirectories(io, layout, journals.subList(0, 1))"))),
+                    List.of(new Edit(
+                            "new GroupDirectories(io, layout, journals)",
+                            "new GroupDirectories(io, layout, journals.subList(0, 1))"))),
             new Mutant(
                     "drop-finished-before-its-journal-is-resumed",
                     LOG + "recovery/DirectoryRecovery.java",
-                    JournalsProbe.class,
-                    List.of(new Edit("resumed.add(journal.resume());", "resumed.add(journal.resume());\ndirectories.finishDrops();"))),
+                    InterruptedDropProbe.class,
+                    List.of(new Edit(
+                            "resumed.add(journal.resume());",
+                            "resumed.add(journal.resume());\ndirectories.finishDrops();"))),
             new Mutant(
                     "smaller-setting-loses-journals",
                     LOG + "recovery/DirectoryRecovery.java",
@@ -135,12 +140,18 @@ final class Mutants {
                     "journals-counted-before-they-are-durable",
                     LOG + "recovery/DirectoryRecovery.java",
                     JournalsProbe.class,
-                    List.of(new Edit("JournalMarker.record(io, layout, recorded, count);", ""), new Edit("directories.moveOrphans(threads.apply(IO_PARALLELISM));", "directories.moveOrphans(threads.apply(IO_PARALLELISM));\nJournalMarker.record(io, layout, recorded, count);"))),
+                    List.of(
+                            new Edit("JournalMarker.record(io, layout, recorded, count);", ""),
+                            new Edit(
+                                    "directories.moveOrphans(threads.apply(IO_PARALLELISM));",
+                                    "directories.moveOrphans(threads.apply(IO_PARALLELISM));\n"
+ + "JournalMarker.record(io, layout, recorded, count);"))),
             new Mutant(
                     "journals-counted-before-their-names-are-durable",
                     LOG + "directory/JournalMarker.java",
                     JournalsProbe.class,
-                    List.of(new Edit("io.syncDirectory(layout.root());\n            if (recorded == 0)", "if (recorded == 0)"))),
+                    List.of(new Edit(
+                            "io.syncDirectory(layout.root());\n            if (recorded == 0)", "if (recorded == 0)"))),
             new Mutant(
                     "journal-count-not-synced",
                     LOG + "directory/JournalMarker.java",

@@ -262,9 +262,10 @@ public final class RestoreQueue implements ReplicaInitializer {
         }
         boolean isFull = replica.log.diskState().isFull()
                 || dependencies.logs().directories().stream()
-                                .filter(directory -> directory.log(replica.log.descriptor().group()) != null)
-                                .anyMatch(directory -> directory.space().restorableBytes()
-                                        < Math.max(bufferedBytes, object.getSizeBytes()));
+                        .filter(directory ->
+                                directory.log(replica.log.descriptor().group()) != null)
+                        .anyMatch(directory ->
+                                directory.space().restorableBytes() < Math.max(bufferedBytes, object.getSizeBytes()));
         if (isFull) {
             fail(replica, "the disk of broker " + dependencies.self().brokerId() + " is too full", Cause.SPACE, 0);
         }

@@ -153,10 +153,7 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
         }
         meter.sample(
                 nowMs - verdict.atMs(),
-                journals()
-                        .mapToLong(this::measureSyncMs)
-                        .max()
-                        .orElse(0),
+                journals().mapToLong(this::measureSyncMs).max().orElse(0),
                 sources.overloadSignals().stream().anyMatch(BooleanSupplier::getAsBoolean));
     }
 

@@ -75,7 +75,11 @@ public final class StorageMetrics implements MetricSource {
         samples.add(Metric.LOG_FSYNC_DURATION_SECONDS, store.syncTimes(), directory);
         samples.add(Metric.LOG_JOURNAL_WRITTEN_BYTES, (double) stats.writtenBytes(), directory);
         for (JournalStatus journal : store.journals()) {
-            samples.add(Metric.LOG_JOURNAL_FRAMES, (double) journal.stats().frames(), directory, Integer.toString(journal.number()));
+            samples.add(
+                    Metric.LOG_JOURNAL_FRAMES,
+                    (double) journal.stats().frames(),
+                    directory,
+                    Integer.toString(journal.number()));
         }
         samples.add(Metric.LOG_COPIED_BYTES, (double) stats.copiedBytes(), directory);
         samples.add(Metric.LOG_QUEUED_BYTES, (double) stats.queuedBytes(), directory);
