@@ -145,7 +145,7 @@ final class Mutants {
                             new Edit(
                                     "directories.moveOrphans(threads.apply(IO_PARALLELISM));",
                                     "directories.moveOrphans(threads.apply(IO_PARALLELISM));\n"
- + "JournalMarker.record(io, layout, recorded, count);"))),
+                                            + "JournalMarker.record(io, layout, recorded, count);"))),
             new Mutant(
                     "journals-counted-before-their-names-are-durable",
                     LOG + "directory/JournalMarker.java",
