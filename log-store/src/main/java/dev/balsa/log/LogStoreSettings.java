@@ -135,7 +135,7 @@ public record LogStoreSettings(
         return queueBytes / 4;
     }
 
-    /** Limit on a directory's dirty segment data; small relative to a journal, which is delayed while a checkpoint flushes it. */
+    /** Limit on a directory's dirty segment data; small, because a checkpoint that flushes it delays the journals. */
     public long maxDirtyBytes() {
         return journalBytes() / DIRTY_BYTES_DIVISOR;
     }

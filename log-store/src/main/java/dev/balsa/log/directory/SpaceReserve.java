@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes the store read-only before the disk is full, and reserves space for writes already accepted. The reserve is a
  * zero-filled file, deleted on a disk-full error and recreated when space is plentiful. Reported free space ignores
- * quotas, so after such an error only a successful write proves that space is back. Thread-safe: the background threads of
- * all journals call {@link #step} and {@link #onDiskFull}, which block; the other methods never wait for the disk.
+ * quotas, so after such an error only a successful write proves that space is back. Thread-safe: the background
+ * threads of all journals call {@link #step} and {@link #onDiskFull}, which block; the queries never wait for the disk.
  */
 public final class SpaceReserve {
     static final String NAME = "balsa.reserve";

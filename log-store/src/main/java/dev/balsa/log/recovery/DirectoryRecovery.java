@@ -21,8 +21,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Recovers all journals of a data directory, and adds those that the settings ask for. Every journal is read and checked
- * before any data changes. Idempotent across crashes.
+ * Recovers all journals of a data directory, and adds those that the settings ask for. Every journal is read and
+ * checked before any data changes. Idempotent across crashes.
  */
 public final class DirectoryRecovery {
     /** Kept small, because the garbage collector repeatedly copies long-lived entries. */
