@@ -154,11 +154,11 @@ public final class BrokerKeys {
             "journal.count",
             ConfigType.number(0, 64),
             "0",
-            "Number of journals in each data directory, each with its own files and threads. 0 means one per event loop,"
-                    + " divided among the directories, but at most 8 per directory, 1/32 of its volume, and one per 128 MiB"
-                    + " of heap. Journals are added at startup if they fit into half of the free space, and are never"
-                    + " removed. A replica stays in its journal. `balsa up` sets 1 unless it is given another journal"
-                    + " option.");
+            "Number of journals in each data directory, each with its own files and threads. 0 means one per event"
+                    + " loop, divided among the directories, but at most 8 per directory, 1/32 of its volume, and one"
+                    + " per 128 MiB of heap. Journals are added at startup if they fit into half of the free space, and"
+                    + " are never removed. A replica stays in its journal. `balsa up` sets 1 unless it is given another"
+                    + " journal option.");
     public static final ConfigKey<Integer> JOURNAL_FILE_BYTES = key(
             "journal.file.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
