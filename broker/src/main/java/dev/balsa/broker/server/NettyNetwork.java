@@ -40,6 +40,8 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     public ServerBuilder<?> peerListener(
             Endpoint endpoint, TransportSettings settings, Executor executor, Consumer<PeerSocket> raft)
             throws IOException {
+        // The listener of the bootstrap had the same address.
+        loops.awaitClosedListeners();
         return PeerListeners.builder(
                         GrpcServers.address(endpoint),
                         security.peerTls(),

@@ -113,7 +113,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         LogDirectories open = logs;
         return open == null
                 ? List.of()
-                : open.directories().stream().map(JournaledLogStore.class::cast).toList();
+                : open.journals().stream().map(JournaledLogStore.class::cast).toList();
     }
 
     @Override
@@ -164,7 +164,8 @@ final class SimulatedPlatform implements BrokerPlatform {
                         settings.queueBytes(),
                         settings.memoryBytes(),
                         RESERVE_BYTES)
-                .withCopyMinLagBytes(settings.copyMinLagBytes());
+                .withCopyMinLagBytes(settings.copyMinLagBytes())
+                .withJournalCount(settings.journalCount());
         LogDirectories opened = LogDirectories.stepped(files, directories, small, process.cpu()::nowNanos);
         logs = opened;
         return opened;

@@ -28,7 +28,7 @@ public final class SegmentPool implements AutoCloseable {
     final SegmentSettings settings;
     final OpenFiles files;
     final IndexCache indexes;
-    final BufferPool readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
+    final BufferPool readBuffers;
 
     final FetchBufferPool fetchBuffers;
     final BufferPool writeBuffers;
@@ -48,13 +48,38 @@ public final class SegmentPool implements AutoCloseable {
         this.unforced = new UnforcedLogs(maxUnforcedLogs);
         this.settings = settings;
         this.fetchBuffers = new FetchBufferPool(settings.bufferBytes());
-        int maxWriteBytes = Math.clamp(
-                settings.bufferBytes() / WRITE_BUFFER_DIVISOR, MAX_WRITE_BUFFER_BYTES / 4, MAX_WRITE_BUFFER_BYTES);
-        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, maxWriteBytes);
-        this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, PARALLEL_WRITES + 1);
+        this.readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
+        this.writeBuffers = newWriteBuffers(settings);
         this.lastBlocks = new LastBlocks(settings.bufferBytes() / LAST_BLOCKS_DIVISOR / FileIo.BLOCK_BYTES);
         this.files = new OpenFiles(io, settings.maxOpenFiles());
         this.indexes = new IndexCache(settings.indexCacheBytes());
+    }
+
+    private SegmentPool(SegmentPool shared) {
+        this.io = shared.io;
+        this.settings = shared.settings;
+        this.files = shared.files;
+        this.indexes = shared.indexes;
+        this.readBuffers = shared.readBuffers;
+        this.lastBlocks = shared.lastBlocks;
+        this.fetchBuffers = shared.fetchBuffers;
+        this.writeBuffers = newWriteBuffers(settings);
+        this.unforced = new UnforcedLogs(shared.unforced.limit());
+    }
+
+    private static BufferPool newWriteBuffers(SegmentSettings settings) {
+        int maxWriteBytes = Math.clamp(
+                settings.bufferBytes() / WRITE_BUFFER_DIVISOR, MAX_WRITE_BUFFER_BYTES / 4, MAX_WRITE_BUFFER_BYTES);
+        int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, maxWriteBytes);
+        return BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, PARALLEL_WRITES + 1);
+    }
+
+    /**
+     * Returns a pool for logs that another thread writes. It has its own write buffers and its own limit on unsynced
+     * logs, and shares the rest. Closing either pool closes the files of both.
+     */
+    public SegmentPool forAnotherWriter() {
+        return new SegmentPool(this);
     }
 
     /**

@@ -397,12 +397,7 @@ public final class MultiRaftHost implements RaftHost {
 
     /** Returns the position of the group's event loop in {@link #loopExecutors}. Thread-safe. */
     public int loopNumber(RaftGroupId id) {
-        return loopNumber(id, loops.size());
-    }
-
-    /** Returns the group's event loop on any host with this many loops. The peer protocol depends on this rule. */
-    public static int loopNumber(RaftGroupId id, int loops) {
-        return Math.floorMod(Long.hashCode(id.value()), loops);
+        return id.shard(loops.size());
     }
 
     /** Reports only the first failure, since several loops may observe the same one. */

@@ -75,7 +75,7 @@ final class ConnectionAcceptor {
     FrameWriter dataConnection(int brokerId, RaftGroupId group) {
         var slots = established.get(brokerId);
         InboundConnection connection =
-                slots == null ? null : slots.get(MultiRaftHost.loopNumber(group, slots.length() - 1));
+                slots == null ? null : slots.get(group.shard(slots.length() - 1));
         return connection == null ? null : connection.writer();
     }
 

@@ -56,6 +56,17 @@ public record EventLoops(
         return StreamSupport.stream(group.spliterator(), false).count() == 1;
     }
 
+    /**
+     * Waits until the addresses of the listeners that were closed are free. The JDK's selector releases a socket only
+     * in its next poll, after Netty has reported it closed. Call from another thread.
+     */
+    public void awaitClosedListeners() {
+        if (serverType == NioServerSocketChannel.class) {
+            // A scheduled task runs after that poll.
+            group.forEach(loop -> loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly(STOP_MS));
+        }
+    }
+
     /** Call after closing all channels and servers. Waits up to 2 s for the threads to stop. */
     @Override
     public void close() {

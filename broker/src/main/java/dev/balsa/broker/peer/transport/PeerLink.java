@@ -124,7 +124,7 @@ final class PeerLink implements OutboundConnection.Listener {
         return switch (message.message()) {
             case RaftMessage any
             when any.isData() ->
-                data.get(MultiRaftHost.loopNumber(message.group(), data.size())).writer();
+                data.get(message.group().shard(data.size())).writer();
             case RaftMessage.AppendAccepted _, RaftMessage.AppendRejected _, RaftMessage.SnapshotProgress _ -> {
                 FrameWriter origin = inbound.dataConnection(peerId, message.group());
                 yield origin == null ? control.writer() : origin;

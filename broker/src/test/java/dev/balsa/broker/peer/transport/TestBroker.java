@@ -152,7 +152,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
             return Thread.currentThread();
         };
         return CompletableFuture.supplyAsync(
-                        sending, channels.loopExecutors().get(MultiRaftHost.loopNumber(group, channels.loops())))
+                        sending, channels.loopExecutors().get(group.shard(channels.loops())))
                 .join();
     }
 
