@@ -1,6 +1,5 @@
 package dev.balsa.bench;
 
-import dev.balsa.bench.paired.Paired;
 import dev.balsa.bench.compare.ClientRun;
 import dev.balsa.bench.compare.Comparison;
 import dev.balsa.bench.compare.Consume;
@@ -11,6 +10,7 @@ import dev.balsa.bench.growth.Ageing;
 import dev.balsa.bench.growth.IdleState;
 import dev.balsa.bench.network.ClientNetworks;
 import dev.balsa.bench.overload.Overload;
+import dev.balsa.bench.paired.Paired;
 import dev.balsa.bench.queue.OrderedWorkers;
 import dev.balsa.bench.queue.ShareConsumers;
 import dev.balsa.bench.scenario.Builds;

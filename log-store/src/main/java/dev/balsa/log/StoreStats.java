@@ -29,7 +29,8 @@ public record StoreStats(
         long memoryBytes,
         long scrubbedBytes,
         long scrubPasses,
-        long copiedBytes, long directIoBytes) {
+        long copiedBytes,
+        long directIoBytes) {
     /** Combines two journals of a directory, which share the queued bytes and the bytes in memory. */
     public StoreStats merge(StoreStats other) {
         return new StoreStats(
@@ -44,6 +45,7 @@ public record StoreStats(
                 other.memoryBytes,
                 scrubbedBytes + other.scrubbedBytes,
                 Math.min(scrubPasses, other.scrubPasses),
-                copiedBytes + other.copiedBytes, directIoBytes + other.directIoBytes);
+                copiedBytes + other.copiedBytes,
+                directIoBytes + other.directIoBytes);
     }
 }

@@ -77,7 +77,8 @@ public final class Paired extends Scenario {
 
     @Override
     protected void run(Runner runner) throws IOException {
-        List<Arms.Subject> parsed = new ArrayList<>(subjects.stream().map(Arms.Subject::parse).toList());
+        List<Arms.Subject> parsed =
+                new ArrayList<>(subjects.stream().map(Arms.Subject::parse).toList());
         require(maxCycles >= 2, "--max-cycles must be at least 2");
         require(subjects.stream().distinct().count() == subjects.size(), "Name a subject once; a control is added");
         require(!parsed.getFirst().isKafka(), "The first subject must be Balsa; name kafka later");

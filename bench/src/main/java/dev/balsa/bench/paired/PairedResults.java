@@ -46,17 +46,29 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
             List<Sample> samples = samples(arm);
             column.add("Cycles", samples.size());
             compare(column, arm, "Broker CPU" + unit, cost(Sample::brokerSeconds));
-            compare(column, arm, "Records/s", all -> 1 / Slice.perRecord(slices(all), one -> one.work().seconds()));
-            for (String latency : new TreeSet<>(samples.getFirst().slice().work().latencyMicros().keySet())) {
+            compare(
+                    column,
+                    arm,
+                    "Records/s",
+                    all -> 1 / Slice.perRecord(slices(all), one -> one.work().seconds()));
+            for (String latency : new TreeSet<>(
+                    samples.getFirst().slice().work().latencyMicros().keySet())) {
                 compare(column, arm, latency + ", p50 ms", all -> Slice.percentileMs(slices(all), latency, 50));
                 compare(column, arm, latency + ", p99 ms", all -> Slice.percentileMs(slices(all), latency, 99));
             }
-            ToDoubleFunction<ToDoubleFunction<Sample>> pooled = seconds -> cost(seconds).applyAsDouble(samples);
-            column.add("JIT compilers" + unit, pooled.applyAsDouble(one -> one.slice().brokers().compilerSeconds()));
-            column.add("Kernel threads and others" + unit, pooled.applyAsDouble(one -> one.slice().otherCpuSeconds()));
-            column.add("Client CPU" + unit, pooled.applyAsDouble(one -> one.slice().clientCpuSeconds()));
+            ToDoubleFunction<ToDoubleFunction<Sample>> pooled =
+                    seconds -> cost(seconds).applyAsDouble(samples);
+            column.add(
+                    "JIT compilers" + unit,
+                    pooled.applyAsDouble(one -> one.slice().brokers().compilerSeconds()));
+            column.add(
+                    "Kernel threads and others" + unit,
+                    pooled.applyAsDouble(one -> one.slice().otherCpuSeconds()));
+            column.add(
+                    "Client CPU" + unit, pooled.applyAsDouble(one -> one.slice().clientCpuSeconds()));
             double least = MIN_THREAD_SHARE * pooled.applyAsDouble(Sample::brokerSeconds);
-            for (String threads : samples.getLast().slice().brokers().cpuSecondsByName().keySet()) {
+            for (String threads :
+                    samples.getLast().slice().brokers().cpuSecondsByName().keySet()) {
                 double cost = pooled.applyAsDouble(
                         one -> one.above(times -> times.cpuSecondsByName().getOrDefault(threads, 0.0)));
                 if (cost >= least && !threads.equals(ThreadTimes.COMPILERS)) {
@@ -69,7 +81,8 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
     private void compare(Trial column, Arm arm, String metric, ToDoubleFunction<List<Sample>> statistic) {
         column.add(metric, statistic.applyAsDouble(samples(arm)));
         if (!arm.equals(arms.getFirst())) {
-            column.add(metric + ": margin of the ratio, %", ratio(arm, statistic).marginPercent());
+            column.add(
+                    metric + ": margin of the ratio, %", ratio(arm, statistic).marginPercent());
         }
     }
 
@@ -81,12 +94,16 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
         double scale = workload.isBulk() ? 1e9 / workload.recordBytes : 1e6;
         return samples -> scale
                 * samples.stream().mapToDouble(seconds).sum()
-                / samples.stream().mapToLong(one -> one.slice().work().records()).sum();
+                / samples.stream()
+                        .mapToLong(one -> one.slice().work().records())
+                        .sum();
     }
 
     private List<Sample> samples(Arm arm) {
         ThreadTimes whenIdle = Objects.requireNonNull(idle.get(arm));
-        return cycles.slices(arm).stream().map(slice -> new Sample(slice, whenIdle)).toList();
+        return cycles.slices(arm).stream()
+                .map(slice -> new Sample(slice, whenIdle))
+                .toList();
     }
 
     private static List<Slice> slices(List<Sample> samples) {

@@ -80,7 +80,9 @@ final class SingleWrites implements SlicedLoad {
         }
         delivered.await();
         return new Slice.Work(
-                records, seconds, Map.of(ACK, ack, END_TO_END, deliveries.getIntervalHistogram().copy()));
+                records,
+                seconds,
+                Map.of(ACK, ack, END_TO_END, deliveries.getIntervalHistogram().copy()));
     }
 
     private void send(int number, Completions acknowledged) {

@@ -81,7 +81,10 @@ public final class Machine {
     /** Returns the time for which the cores have run any process, kernel thread or interrupt handler. */
     public static double busySeconds() {
         String[] columns = read("stat").split("\\s+", -1);
-        return Arrays.stream(BUSY_COLUMNS).mapToLong(column -> Long.parseLong(columns[column])).sum() / TICKS_PER_SECOND;
+        return Arrays.stream(BUSY_COLUMNS)
+                        .mapToLong(column -> Long.parseLong(columns[column]))
+                        .sum()
+                / TICKS_PER_SECOND;
     }
 
     public static double ownCpuSeconds() {

@@ -31,7 +31,8 @@ public record ThreadTimes(double seconds, double cpuSeconds, Map<String, Double>
             end.statByThread.forEach((thread, stat) -> {
                 String earlier = statByThread.get(thread);
                 byName.merge(
-                        stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')')).replaceAll("\\d+", "N"),
+                        stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'))
+                                .replaceAll("\\d+", "N"),
                         Machine.parseCpuSeconds(stat) - (earlier == null ? 0 : Machine.parseCpuSeconds(earlier)),
                         Double::sum);
             });

@@ -22,7 +22,9 @@ class PairedRatioTest {
             subject.add(machine * random.nextGaussian(1, 0.08) * trueRatio);
         }
         return PairedRatio.of(
-                baseline, subject, costs -> costs.stream().mapToDouble(cost -> cost).sum());
+                baseline,
+                subject,
+                costs -> costs.stream().mapToDouble(cost -> cost).sum());
     }
 
     @Test

@@ -41,7 +41,10 @@ final class SimulatedThreads {
 
     /** Classes whose locks neither the event loop nor an independent worker takes. */
     private static final Set<String> WORKER_LOCKS = Set.of(
-            PrefixStore.class.getName(), JournaledLogStore.class.getName(), DirectoryStore.class.getName(), "dev.balsa.log.segment.SegmentOutput");
+            PrefixStore.class.getName(),
+            JournaledLogStore.class.getName(),
+            DirectoryStore.class.getName(),
+            "dev.balsa.log.segment.SegmentOutput");
 
     /** An event loop sees its ticks only after an event of its process. */
     private static final long LOOP_INTERVAL_US = 10_000;

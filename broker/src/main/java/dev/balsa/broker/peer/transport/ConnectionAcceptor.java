@@ -2,7 +2,6 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerListener;
 import io.grpc.Status;
 import java.util.LinkedHashSet;
@@ -74,8 +73,7 @@ final class ConnectionAcceptor {
     @Nullable
     FrameWriter dataConnection(int brokerId, RaftGroupId group) {
         var slots = established.get(brokerId);
-        InboundConnection connection =
-                slots == null ? null : slots.get(group.shard(slots.length() - 1));
+        InboundConnection connection = slots == null ? null : slots.get(group.shard(slots.length() - 1));
         return connection == null ? null : connection.writer();
     }
 

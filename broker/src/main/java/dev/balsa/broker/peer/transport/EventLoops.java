@@ -63,7 +63,8 @@ public record EventLoops(
     public void awaitClosedListeners() {
         if (serverType == NioServerSocketChannel.class) {
             // A scheduled task runs after that poll.
-            group.forEach(loop -> loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly(STOP_MS));
+            group.forEach(
+                    loop -> loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly(STOP_MS));
         }
     }
 

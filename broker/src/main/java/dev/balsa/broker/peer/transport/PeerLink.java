@@ -8,7 +8,6 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerListener;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -123,8 +122,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private @Nullable FrameWriter connectionFor(GroupMessage message) {
         return switch (message.message()) {
             case RaftMessage any
-            when any.isData() ->
-                data.get(message.group().shard(data.size())).writer();
+            when any.isData() -> data.get(message.group().shard(data.size())).writer();
             case RaftMessage.AppendAccepted _, RaftMessage.AppendRejected _, RaftMessage.SnapshotProgress _ -> {
                 FrameWriter origin = inbound.dataConnection(peerId, message.group());
                 yield origin == null ? control.writer() : origin;

@@ -10,7 +10,6 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.testing.Copy;
 import io.grpc.Server;
@@ -151,8 +150,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
             send(to, group, messages);
             return Thread.currentThread();
         };
-        return CompletableFuture.supplyAsync(
-                        sending, channels.loopExecutors().get(group.shard(channels.loops())))
+        return CompletableFuture.supplyAsync(sending, channels.loopExecutors().get(group.shard(channels.loops())))
                 .join();
     }
 
