@@ -211,6 +211,29 @@ class SharedDirectoryTest {
             journal.create(List.of(StoreFixture.descriptor(1)));
         }
         assertRejected(2, "one journal is a stale copy");
+        try (StoreInspection inspection = StoreInspection.open(disk.afterKill(), DIRECTORY)) {
+            assertEquals(1, inspection.duplicateReplicas().size());
+        }
+    }
+
+    @Test
+    void inspectionReportsTheLossOfAllJournalsWithTheirCount() throws IOException {
+        fill(start(1), 2, 100);
+        StoreLayout.deleteDirectory(disk, DIRECTORY.resolve("journal"));
+        disk.delete(DIRECTORY.resolve("balsa.journals.1"));
+
+        assertEquals(1, lostJournals().size());
+        assertRejected(1, "holds no journal");
+    }
+
+    @Test
+    void journalsWithoutSpareFilesShareTheLastFreeSpace() throws IOException {
+        settings = settings.withPreallocatedJournal(false);
+        var _ = create(start(3), 0, 1, 2);
+        disk = disk.afterKill();
+        disk.leaveFree(StoreFixture.JOURNAL_FILE_BYTES + 4096);
+
+        assertEquals(3, open(3, 3).groupCount());
     }
 
     @Test

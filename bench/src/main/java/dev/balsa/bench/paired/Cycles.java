@@ -76,6 +76,12 @@ final class Cycles {
         open.clear();
     }
 
+    /** Returns the JIT compilers' share of the brokers' CPU time. */
+    double compilerShare(Arm arm) {
+        return Slice.perRecord(slices(arm), slice -> slice.brokers().compilerSeconds())
+                / Slice.perRecord(slices(arm), slice -> slice.brokers().cpuSeconds());
+    }
+
     /** Returns the arm's slices of the cycles that are complete for all arms. */
     List<Slice> slices(Arm arm) {
         int complete = slices.values().stream().mapToInt(List::size).min().orElseThrow();

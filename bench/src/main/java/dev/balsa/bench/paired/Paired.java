@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         name = "paired",
         description = {
             "CPU time, throughput and latency of builds side by side, with a control, to about 5 percent.",
-            "A workload takes 3 to 10 minutes per client. Each cluster needs 3 GiB of memory and 8 GiB of disk."
+            "A workload takes 5 to 25 minutes per client. Each cluster needs 3 GiB of memory and 8 GiB of disk."
         })
 public final class Paired extends Scenario {
     /** With fewer, the bootstrap underestimates the interval. */
@@ -40,6 +40,10 @@ public final class Paired extends Scenario {
     private static final double SETTLE_SECONDS = 6;
 
     private static final double IDLE_SECONDS = 6;
+    /** Brokers count as warm when their JIT compilers took at most this share of their CPU time in so many cycles. */
+    private static final double MAX_COMPILER_SHARE = 0.08;
+
+    private static final int WARM_UP_CYCLES = 10;
 
     @Parameters(
             paramLabel = "SUBJECT",
@@ -53,8 +57,8 @@ public final class Paired extends Scenario {
     @Option(names = "--clients", split = ",", paramLabel = "NAME", description = "Of ${COMPLETION-CANDIDATES}.")
     private List<Client> clients = List.of(Client.values());
 
-    @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Per cluster, workload and client.")
-    private double warmUpSeconds = 40;
+    @Option(names = "--warm-up", paramLabel = "SECONDS", description = "The limit per cluster, workload and client.")
+    private double warmUpSeconds = 300;
 
     @Option(names = "--margin", paramLabel = "PERCENT", description = "Stop when the CPU ratios are this certain.")
     private double marginPercent = 2.5;
@@ -124,12 +128,7 @@ public final class Paired extends Scenario {
                 cold.report(trial, table + ", cold JVMs");
             }
             trial.progress("warming up: " + table);
-            Cycles warmUp = new Cycles(arms, loads);
-            long warmNanos = System.nanoTime()
-                    + trial.seconds(warmUpSeconds * loads.size()).toNanos();
-            do {
-                warmUp.runCycle();
-            } while (System.nanoTime() - warmNanos < 0);
+            warmUp(trial, arms, loads);
             PairedResults results = new PairedResults(workload, arms, new Cycles(arms, loads), idle(trial, arms));
             run(trial, results, Math.max(2, trial.scaled(maxCycles)));
             results.report(trial, table);
@@ -142,6 +141,21 @@ public final class Paired extends Scenario {
         for (LogCluster cluster : loads.keySet()) {
             cluster.deleteTopic(topic);
         }
+    }
+
+    private void warmUp(Trial trial, List<Arm> arms, Map<LogCluster, SlicedLoad> loads) throws Exception {
+        long endNanos =
+                System.nanoTime() + trial.seconds(warmUpSeconds * loads.size()).toNanos();
+        double share;
+        do {
+            Cycles cycles = new Cycles(arms, loads);
+            for (int i = 0; i < trial.scaled(WARM_UP_CYCLES); i++) {
+                cycles.runCycle();
+            }
+            cycles.finish();
+            share = arms.stream().mapToDouble(cycles::compilerShare).max().orElseThrow();
+            trial.progress("the JIT compilers took up to " + Report.format(100 * share) + " % of a cluster's time");
+        } while (share > MAX_COMPILER_SHARE && System.nanoTime() - endNanos < 0);
     }
 
     private void run(Trial trial, PairedResults results, int cycles) throws Exception {

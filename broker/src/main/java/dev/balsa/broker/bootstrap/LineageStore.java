@@ -219,6 +219,11 @@ public final class LineageStore {
                 .addAllPeers(peers.values())
                 .putAllFenced(fenced);
         while (!file.write(state.build())) {
+            System.getLogger(LineageStore.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            LineageFile.NAME + " is full, so this node forgets the history of the directory "
+                                    + peers.firstEntry().getKey() + " and cannot detect its rollback");
             state.removePeers(0);
             peers.pollFirstEntry();
             digest = OptionalLong.empty();

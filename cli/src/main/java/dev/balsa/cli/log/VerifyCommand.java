@@ -43,6 +43,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void verify(StoreInspection store, List<String> faults) throws IOException {
         faults.addAll(store.lostJournals());
+        faults.addAll(store.duplicateReplicas());
         if (directory.isUnfiltered()) {
             for (int number = 0; number < store.journals().size(); number++) {
                 verify(store.journalName(number), store.journals().get(number), faults);

@@ -76,9 +76,14 @@ final class JournalFiles {
      * if a spare has fewer than {@code minBlocks}.
      */
     JournalFile take(long firstLsn, int minBlocks) throws IOException {
+        return take(firstLsn, minBlocks, 1);
+    }
+
+    /** @param journals those that need a file from the same disk now, including this one */
+    JournalFile take(long firstLsn, int minBlocks, int journals) throws IOException {
         JournalFile file = minBlocks > blocksPerFile ? createLarge(minBlocks) : takeSpare();
         if (file == null) {
-            file = createExtra(minBlocks);
+            file = createExtra(minBlocks, journals);
         }
         addLive(file, firstLsn);
         return file;
@@ -88,17 +93,23 @@ final class JournalFiles {
      * Creates a regular file, or a smaller one on a full disk. Every start uses up a file, so restarts in quick
      * succession can leave no spare, and the disk's reserve can be smaller than a file.
      */
-    private JournalFile createExtra(int minBlocks) throws IOException {
+    private JournalFile createExtra(int minBlocks, int journals) throws IOException {
         try {
-            return create("extra", blocksPerFile, this::allocateGeneration);
+            return create(
+                    "extra",
+                    journals == 1 ? blocksPerFile : affordableBlocks(minBlocks, journals),
+                    this::allocateGeneration);
         } catch (IOException e) {
             if (!DiskFull.isCauseOf(e)) {
                 throw e;
             }
-            // The other half is for the checkpoint that frees the older files.
-            int blocks = Math.clamp(io.usableBytes(directory) / 2 / JournalBlock.BYTES, minBlocks, blocksPerFile);
-            return create("extra", blocks, this::allocateGeneration);
+            return create("extra", affordableBlocks(minBlocks, journals), this::allocateGeneration);
         }
+    }
+
+    /** The other half of the free space is for the checkpoints that free the older files. */
+    private int affordableBlocks(int minBlocks, int journals) throws IOException {
+        return Math.clamp(io.usableBytes(directory) / 2 / journals / JournalBlock.BYTES, minBlocks, blocksPerFile);
     }
 
     /**

@@ -173,8 +173,10 @@ public final class JournalRecovery implements AutoCloseable {
     /**
      * Rewrites every frame not proven durable into a fresh file, fsyncs, seals and fsyncs again. Replayed data must not
      * be acknowledged earlier, since it may exist only in the page cache.
+     *
+     * @param journals those of the disk that have yet to be resumed, including this one. They share its free space
      */
-    public Journal resume() throws IOException {
+    public Journal resume(int journals) throws IOException {
         removeUnfinished();
         Set<JournalFile> needed = new HashSet<>();
         long nextGeneration = 1;
@@ -204,7 +206,7 @@ public final class JournalRecovery implements AutoCloseable {
             }
         }
         files.prepareRecycled();
-        Journal journal = begin(files);
+        Journal journal = begin(files, journals);
         unneeded.forEach(files::addRecycled);
         if (files.hasSurplus()) {
             // Delete the surplus now, or a crash loop would leak one file per start.
@@ -214,11 +216,11 @@ public final class JournalRecovery implements AutoCloseable {
         return journal;
     }
 
-    private Journal begin(JournalFiles files) throws IOException {
+    private Journal begin(JournalFiles files, int journals) throws IOException {
         FrameWriter writer = new FrameWriter(io, owner, settings.stagingBytes());
         boolean done = false;
         try {
-            Journal journal = rewrite(files, writer);
+            Journal journal = rewrite(files, writer, journals);
             done = true;
             return journal;
         } finally {
@@ -228,7 +230,7 @@ public final class JournalRecovery implements AutoCloseable {
         }
     }
 
-    private Journal rewrite(JournalFiles files, FrameWriter writer) throws IOException {
+    private Journal rewrite(JournalFiles files, FrameWriter writer, int journals) throws IOException {
         List<ScannedFrame> unproven = new ArrayList<>();
         for (ScannedFrame frame : scanResult.frames()) {
             if (frame.lsn() > scanResult.provenLsn() && !frame.isSeal()) {
@@ -240,7 +242,7 @@ public final class JournalRecovery implements AutoCloseable {
                 : unproven.getFirst().lsn();
         int unprovenBlocks =
                 unproven.stream().mapToInt(frame -> frame.header().blockCount()).sum();
-        JournalFile fresh = files.take(lsn, unprovenBlocks + 1);
+        JournalFile fresh = files.take(lsn, unprovenBlocks + 1, journals);
         int block = 0;
         long[] groups = NO_GROUPS;
         for (ScannedFrame frame : unproven) {

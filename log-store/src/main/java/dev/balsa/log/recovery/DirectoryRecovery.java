@@ -92,7 +92,7 @@ public final class DirectoryRecovery {
                 perJournal.map(journals, journal -> journal.replay(directories::hasMetaFile));
         // One at a time: on a full disk, each sizes its new file by the space that is left.
         for (StoreRecovery journal : journals) {
-            resumed.add(journal.resume());
+            resumed.add(journal.resume(count - journal.number()));
         }
         directories.finishDrops();
         List<RecoveredStore> stores = new ArrayList<>();

@@ -109,8 +109,8 @@ final class StoreRecovery {
     }
 
     /** Makes the replayed frames durable. */
-    Journal resume() throws IOException {
-        return journal.resume();
+    Journal resume(int journals) throws IOException {
+        return journal.resume(journals);
     }
 
     /** Replays the journal and returns the groups by id. Nothing may be acknowledged before the journal is resumed. */

@@ -83,6 +83,8 @@ final class BackgroundWork {
     long runOnce(long nowNanos) {
         if (failure.hasFailed()) {
             failPendingWork();
+            // The failure may be that of another journal, while this one's thread waits for a free file.
+            wakeJournal.run();
             return SegmentWriter.ROUND_NANOS;
         }
         try {

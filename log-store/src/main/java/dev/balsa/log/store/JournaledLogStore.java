@@ -146,6 +146,7 @@ public final class JournaledLogStore implements JournalStatus, LogJournal, AutoC
                 new SegmentCallbacks(checkpoints),
                 reserve::isReadOnly,
                 tailBytes::sum,
+                () -> hasBacklog(settings),
                 settings.maxDirtyBytes() / shared.journals,
                 settings.maxDirectBytes());
         this.syncs = new SyncGauge(clock);
@@ -323,6 +324,12 @@ public final class JournaledLogStore implements JournalStatus, LogJournal, AutoC
         backgroundThread = backgroundWork;
         journalWork.start();
         backgroundWork.start();
+    }
+
+    /** Whether the directory's unstored entries approach the limit at which its journals wait for the segments. */
+    private boolean hasBacklog(LogStoreSettings limits) {
+        long stallBytes = Math.min(limits.memoryBytes(), commit.heapLimitBytes() / 2);
+        return tailBytes.sum() > Math.min(limits.maxDirtyBytes(), stallBytes / 2);
     }
 
     private void wakeJournal() {

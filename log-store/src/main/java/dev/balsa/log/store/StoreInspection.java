@@ -108,11 +108,29 @@ public final class StoreInspection implements AutoCloseable {
     /** Describes the signs of a lost journal, whose replicas {@link #replicas} would lack. Empty if there are none. */
     public List<String> lostJournals() throws IOException {
         List<String> problems = new ArrayList<>();
+        int used = io.list(layout.topics()).isEmpty() ? recordedJournals : Math.max(1, recordedJournals);
         for (int number = 0; number < journals.size(); number++) {
-            if (number < recordedJournals && journals.get(number).isUnused()) {
+            if (number < used && journals.get(number).isUnused()) {
                 problems.add(JournalMarker.missingJournal(layout, number));
             } else if (number >= recordedJournals && !replicas(number).isEmpty()) {
                 problems.add(JournalMarker.uncountedJournal(layout, number));
+            }
+        }
+        return problems;
+    }
+
+    /** Describes the replicas that have the id or the directory of another one, for which a broker refuses to start. */
+    public List<String> duplicateReplicas() throws IOException {
+        List<String> problems = new ArrayList<>();
+        Map<RaftGroupId, Replica> byId = new TreeMap<>();
+        Map<String, Replica> byName = new TreeMap<>();
+        for (Replica replica : replicas()) {
+            Replica sameId = byId.put(replica.group(), replica);
+            Replica sameName = byName.put(replica.name(), replica);
+            Replica twin = sameId == null ? sameName : sameId;
+            if (twin != null) {
+                problems.add("the replica of " + replica.name() + " exists both in " + journalName(twin.journal())
+                        + " and in " + journalName(replica.journal()) + ", so one journal is a stale copy");
             }
         }
         return problems;

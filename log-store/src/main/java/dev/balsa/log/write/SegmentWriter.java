@@ -61,7 +61,7 @@ public final class SegmentWriter {
     private final BooleanSupplier readOnly;
     private final LongSupplier tailBytes;
     private final WritebackLimiter writeback;
-    private final long maxDirtyBytes;
+    private final BooleanSupplier hasBacklog;
     private final long maxDirectBytes;
     private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
     private volatile boolean urgent;
@@ -79,13 +79,14 @@ public final class SegmentWriter {
             Callbacks callbacks,
             BooleanSupplier readOnly,
             LongSupplier tailBytes,
+            BooleanSupplier hasBacklog,
             long maxDirtyBytes,
             long maxDirectBytes) {
         this.callbacks = callbacks;
         this.readOnly = readOnly;
         this.tailBytes = tailBytes;
         this.writeback = new WritebackLimiter(maxDirtyBytes);
-        this.maxDirtyBytes = maxDirtyBytes;
+        this.hasBacklog = hasBacklog;
         this.maxDirectBytes = maxDirectBytes;
     }
 
@@ -191,7 +192,7 @@ public final class SegmentWriter {
             force(group);
         }
         group.segments().setServesReaders(group.servesReaders());
-        group.segments().setHasBacklog(tailBytes.getAsLong() > maxDirtyBytes);
+        group.segments().setHasBacklog(hasBacklog.getAsBoolean());
         EntryTail.Front front = state.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {
             move(group, front);

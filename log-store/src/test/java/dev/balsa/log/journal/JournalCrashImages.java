@@ -80,7 +80,7 @@ final class JournalCrashImages {
     }
 
     private static Journal resume(JournalRecovery recovery) throws IOException {
-        Journal journal = recovery.resume();
+        Journal journal = recovery.resume(1);
         prepare(journal);
         return journal;
     }

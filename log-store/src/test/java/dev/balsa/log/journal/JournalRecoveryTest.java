@@ -59,7 +59,7 @@ class JournalRecoveryTest {
         for (int seed = 0; seed < 150; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             CrashFs disk = disk(seed);
-            Journal journal = open(disk).resume();
+            Journal journal = open(disk).resume(1);
             List<Long> acknowledged = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 acknowledged.add(JournalCrashImages.append(journal, JournalCrashImages.records(1 + 3 * i, random)));
@@ -70,14 +70,14 @@ class JournalRecoveryTest {
                 CrashFs at = disk.afterKill();
                 at.cutAtOperation(at.operations() + operation);
                 try {
-                    open(at).resume();
+                    open(at).resume(1);
                 } catch (PowerCutException cut) {
                     cuts++;
                 }
                 CrashFs after = at.afterPowerCut(random);
                 JournalRecovery recovery = open(after);
                 assertEquals(acknowledged, frames(recovery), "seed " + seed + ", operation " + operation);
-                recovery.resume();
+                recovery.resume(1);
                 assertEquals(acknowledged, frames(open(after.afterPowerCut(random))));
             }
         }
@@ -90,7 +90,7 @@ class JournalRecoveryTest {
         for (int operation = 1; operation < 14; operation++) {
             SplittableRandom random = new SplittableRandom(operation);
             CrashFs disk = disk(operation);
-            Journal journal = open(disk).resume();
+            Journal journal = open(disk).resume(1);
             long acknowledged = 0;
             for (int i = 0; i < 3; i++) {
                 acknowledged = JournalCrashImages.append(journal, JournalCrashImages.records(1 + 3 * i, random));
@@ -99,7 +99,7 @@ class JournalRecoveryTest {
                 disk = random.nextBoolean() ? disk.afterKill() : disk.afterPowerCut(random);
                 disk.cutAtOperation(disk.operations() + operation);
                 try {
-                    open(disk).resume();
+                    open(disk).resume(1);
                 } catch (PowerCutException cut) {
                     assertTrue(disk.isCut());
                 }
@@ -117,7 +117,7 @@ class JournalRecoveryTest {
     void resumeMakesReplayedFramesDurable() throws IOException {
         CrashFs disk = disk(1);
         SplittableRandom random = new SplittableRandom(1);
-        Journal journal = open(disk).resume();
+        Journal journal = open(disk).resume(1);
         JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
         long lsn = journal.nextLsn();
         disk.fail("killed here", 1, attempt -> attempt.operation() == DiskOperation.FORCE);
@@ -129,7 +129,7 @@ class JournalRecoveryTest {
         CrashFs killed = disk.afterKill();
         JournalRecovery recovery = open(killed);
         assertTrue(frames(recovery).contains(lsn), "the frame is still in the page cache");
-        recovery.resume();
+        recovery.resume(1);
         CrashFs after = killed.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), random);
         assertTrue(frames(open(after)).contains(lsn), "a replayed frame must be durable");
     }
@@ -138,7 +138,7 @@ class JournalRecoveryTest {
     void lastSpareIsReservedForCheckpoints() throws IOException {
         CrashFs disk = disk(1);
         SplittableRandom random = new SplittableRandom(1);
-        Journal journal = open(disk).resume();
+        Journal journal = open(disk).resume(1);
         JournalCrashImages.prepare(journal);
         int frames = 0;
         while (journal.capacity(FramePriority.DATA) > 20_000) {
@@ -158,7 +158,7 @@ class JournalRecoveryTest {
     @Test
     void newerFormatIsNotReportedAsCorruption() throws IOException {
         CrashFs disk = disk(1);
-        open(disk).resume().close();
+        open(disk).resume(1).close();
         try (FileHandle file = disk.open(JournalCrashImages.DIRECTORY.resolve(
                 disk.list(JournalCrashImages.DIRECTORY).getFirst()))) {
             ByteBuffer block = ByteBuffer.allocate(JournalBlock.BYTES);

@@ -164,8 +164,8 @@ final class Mutants {
                     LOG + "recovery/DirectoryRecovery.java",
                     InterruptedDropProbe.class,
                     List.of(new Edit(
-                            "resumed.add(journal.resume());",
-                            "resumed.add(journal.resume());\ndirectories.finishDrops();"))),
+                            "resumed.add(journal.resume(count - journal.number()));",
+                            "resumed.add(journal.resume(count - journal.number()));\ndirectories.finishDrops();"))),
             new Mutant(
                     "smaller-setting-loses-journals",
                     LOG + "recovery/DirectoryRecovery.java",

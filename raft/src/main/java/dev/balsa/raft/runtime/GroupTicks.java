@@ -75,6 +75,10 @@ final class GroupTicks {
 
     /** Sets the time after which a sleeping group's writes need maintenance, in place of the previous one. */
     void setWriteDeadline(long nanos) {
+        if (writeDueTick <= schedule.tick()) {
+            // The maintenance of this tick has yet to run.
+            return;
+        }
         // The current tick began earlier, and the deadline should have passed when the maintenance runs.
         long ticks = Math.ceilDiv(Math.max(0, nanos), schedule.tickNanos());
         writeDueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks + 1;

@@ -37,6 +37,7 @@ final class FrameDecoder {
 
     private int gatheredBytes;
     private @Nullable EntryAssembler append;
+    private int dropped;
 
     /** @param hasPreface whether the other side has opened the connection */
     FrameDecoder(ReplicaId self, int messageMaxBytes, Semaphore largeEntries, boolean hasPreface) {
@@ -87,6 +88,18 @@ final class FrameDecoder {
         return null;
     }
 
+    /** Whether it holds memory for a frame or a request whose rest has not arrived. */
+    boolean isIncomplete() {
+        return append != null || gatheredBytes > 0;
+    }
+
+    /** Returns the requests since the last call that were dropped, because too many large entries were arriving. */
+    int pollDropped() {
+        int count = dropped;
+        dropped = 0;
+        return count;
+    }
+
     /** Releases the permits of an incomplete request. */
     void close() {
         if (append != null) {
@@ -97,7 +110,9 @@ final class FrameDecoder {
 
     private @Nullable GroupMessage finish(EntryAssembler assembler) {
         append = null;
-        return assembler.finish();
+        GroupMessage request = assembler.finish();
+        dropped += request == null ? 1 : 0;
+        return request;
     }
 
     private @Nullable FrameType readHeader(ByteBuf in) throws MalformedFrameException {

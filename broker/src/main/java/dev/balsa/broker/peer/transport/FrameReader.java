@@ -77,6 +77,10 @@ final class FrameReader {
             return null;
         } finally {
             deliver();
+            int dropped = decoder.pollDropped();
+            if (dropped > 0) {
+                dependencies.counters().droppedQueueFull.add(dropped);
+            }
         }
     }
 

@@ -77,7 +77,7 @@ final class FrameWriter {
     /** Sends a keepalive frame if nothing was sent for this long. Call it once per check interval, on one thread. */
     void keepAlive(Duration after) {
         if (idle.check(after)) {
-            idle.onUse();
+            idle.restart();
             thread.execute(() -> {
                 if (!isClosed && queue.isEmpty() && socket.isWritable()) {
                     FrameCodec.write(socket, new Frame.KeepAlive());
@@ -89,9 +89,11 @@ final class FrameWriter {
 
     // On the socket's thread
 
+    /** A fast socket is writable again at once, and pings must not wait until it has taken the whole queue. */
     void onWritable() {
-        if (!queue.isEmpty()) {
-            scheduleDrain();
+        if (!queue.isEmpty() && !isDrainScheduled) {
+            isDrainScheduled = true;
+            thread.executeAfterPoll(this::runScheduledDrain);
         }
     }
 
@@ -140,11 +142,13 @@ final class FrameWriter {
     private void scheduleDrain() {
         if (!isDrainScheduled) {
             isDrainScheduled = true;
-            thread.execute(() -> {
-                isDrainScheduled = false;
-                drain();
-            });
+            thread.execute(this::runScheduledDrain);
         }
+    }
+
+    private void runScheduledDrain() {
+        isDrainScheduled = false;
+        drain();
     }
 
     private void dropQueue() {

@@ -22,6 +22,11 @@ final class IdleTimer {
         }
     }
 
+    /** Starts the time again from this check. On the thread of {@link #check}. */
+    void restart() {
+        idleChecks = 0;
+    }
+
     /** Returns whether the connection has been unused for this long. Called once per interval, by one thread. */
     boolean check(Duration limit) {
         if (isUsed) {

@@ -4,6 +4,7 @@ import dev.balsa.proto.internal.v1.PeerHello;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.lang.System.Logger.Level;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -22,17 +23,20 @@ final class InboundConnection implements PeerSocket.Listener {
     private final TransportDependencies dependencies;
     private final FrameDecoder decoder;
     private final long acceptedNanos;
+    private final IdleTimer silence;
     private boolean hasFirstFrame;
     private int peerId;
     private AtomicLong reads = new AtomicLong();
     private @Nullable FrameReader reader;
     private volatile @Nullable FrameWriter writer;
+    private volatile boolean isIncomplete;
 
     InboundConnection(PeerSocket socket, ConnectionAcceptor acceptor, TransportDependencies dependencies) {
         this.socket = socket;
         this.acceptor = acceptor;
         this.dependencies = dependencies;
         this.decoder = dependencies.newDecoder(/* hasPreface= */ true);
+        this.silence = new IdleTimer(dependencies.settings().checkInterval());
         this.acceptedNanos = dependencies.clock().nanos();
     }
 
@@ -42,12 +46,21 @@ final class InboundConnection implements PeerSocket.Listener {
         return writer;
     }
 
-    /** Times out a stalled handshake and sends keepalive frames. Call it once per check interval, on one thread. */
+    /** Times out a stalled handshake or request, and sends keepalive frames. Call it once per check interval. */
     void maintain() {
         TransportSettings settings = dependencies.settings();
         FrameWriter established = writer;
         if (established != null) {
             established.keepAlive(settings.keepAliveInterval());
+            // The kernel of a frozen peer keeps the connection alive, and with it the memory of a partial request.
+            if (!isIncomplete
+                    || Objects.requireNonNull(reader).isWaiting()
+                    || dependencies.isPaused().getAsBoolean()) {
+                silence.onUse();
+            }
+            if (silence.check(settings.silenceTimeout())) {
+                close(Status.DEADLINE_EXCEEDED.withDescription("the rest of a request did not arrive"));
+            }
         } else if (dependencies.clock().nanos() - acceptedNanos
                 > settings.handshakeTimeout().toNanos()) {
             close(Status.DEADLINE_EXCEEDED.withDescription("the handshake timed out"));
@@ -75,6 +88,8 @@ final class InboundConnection implements PeerSocket.Listener {
                 if (reader.read(bytes) != null) {
                     throw new MalformedFrameException("only the accepting broker gives a reason for closing");
                 }
+                silence.onUse();
+                isIncomplete = decoder.isIncomplete();
             } else if (!hasFirstFrame) {
                 onFirstFrame(decoder.next(bytes));
             }
@@ -172,6 +187,11 @@ final class InboundConnection implements PeerSocket.Listener {
                 dependencies,
                 () -> {});
         acceptor.onAccepted(this, hello, type);
+        // A revocation since the first check has not found this connection.
+        if (!dependencies.admission().admits(hello)) {
+            reject(PeerHandshake.NOT_ADMITTED);
+            return;
+        }
         PeerHello response = PeerHandshake.hello(dependencies.self(), type, hello.getLoop(), loops);
         FrameCodec.write(socket, new Frame.Hello(dependencies.admission().stamp(response)));
         socket.flush();

@@ -18,7 +18,7 @@ import java.time.Duration;
  * @param idlePingInterval idle time after which a control connection sends an empty frame, to detect a network
  *     partition
  * @param keepAliveInterval idle time after which the accepting broker does so on any connection
- * @param silenceTimeout closes an outbound connection on which nothing arrives
+ * @param silenceTimeout closes an outbound connection on which nothing arrives, and an inbound one within a request
  * @param unacknowledgedTimeout closes an outbound connection whose data TCP cannot deliver
  */
 public record TransportSettings(

@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -169,6 +170,24 @@ class ConnectionAcceptorTest {
         for (byte[] start : List.of(new byte[0], FrameDecoderTest.withPreface(new byte[1]))) {
             new Peer(start).socket.getInputStream().readAllBytes();
         }
+    }
+
+    @Test
+    void closesAConnectionThatFallsSilentWithinARequest() throws Exception {
+        restartWith(Copy.of(TestBroker.LONG_TIMEOUTS)
+                .with(TransportSettings::idlePingInterval, Duration.ofMillis(20))
+                .with(TransportSettings::silenceTimeout, Duration.ofMillis(50))
+                .build());
+        Peer idle = established(CONTROL);
+        Peer frozen = established(PeerHandshake.hello(PEER, ConnectionType.DATA, 0, 1));
+        byte[] request = appends(1);
+
+        frozen.write(Arrays.copyOf(request, request.length - 1));
+
+        frozen.assertClosed(Status.Code.DEADLINE_EXCEEDED);
+        // Still open, since it was between two requests.
+        idle.write(announcement(0));
+        idle.assertClosed(Status.Code.DATA_LOSS);
     }
 
     @Test

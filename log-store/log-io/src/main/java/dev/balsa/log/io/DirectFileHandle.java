@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * through the page cache. One thread at a time may write.
  */
 final class DirectFileHandle extends ForwardingFileHandle {
-    /** Linux's message for EINVAL; Java does not expose errno. */
-    private static final String REJECTED = "Invalid argument";
-
     /** Opens the same file for buffered I/O. */
     @FunctionalInterface
     interface Fallback {
@@ -41,7 +38,7 @@ final class DirectFileHandle extends ForwardingFileHandle {
                 return;
             } catch (IOException failed) {
                 // Any other error may have corrupted the blocks, and must reach the caller.
-                if (!String.valueOf(failed.getMessage()).startsWith(REJECTED)) {
+                if (!Errno.EINVAL.isNamedIn(failed.getMessage())) {
                     throw failed;
                 }
             }

@@ -2,15 +2,10 @@ package dev.balsa.log.io;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;
-import java.util.Locale;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Distinguishes temporary disk-full errors from permanent disk failures. */
 public final class DiskFull {
-    /** Linux's messages for ENOSPC and EDQUOT; Java does not expose errno. */
-    private static final Set<String> REASONS = Set.of("no space left on device", "disk quota exceeded");
-
     private DiskFull() {}
 
     /**
@@ -35,7 +30,6 @@ public final class DiskFull {
     }
 
     private static boolean matchesReason(@Nullable String message) {
-        String text = message == null ? "" : message.toLowerCase(Locale.ROOT);
-        return REASONS.stream().anyMatch(text::contains);
+        return Errno.ENOSPC.isNamedIn(message) || Errno.EDQUOT.isNamedIn(message);
     }
 }
