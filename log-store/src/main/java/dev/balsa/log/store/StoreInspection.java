@@ -119,7 +119,7 @@ public final class StoreInspection implements AutoCloseable {
         return problems;
     }
 
-    /** Describes the replicas that have the id or the directory of another one, for which a broker refuses to start. */
+    /** Describes the replicas that have the id or the directory of another one, which prevents a start. */
     public List<String> duplicateReplicas() throws IOException {
         List<String> problems = new ArrayList<>();
         Map<RaftGroupId, Replica> byId = new TreeMap<>();

@@ -111,7 +111,7 @@ final class GroupLoop {
         this.liveness = new PeerLiveness(endpoint, settings.maxPermits(), this::post);
         this.settings = settings;
         this.dependencies = dependencies;
-        this.outbox = new Outbox();
+        this.outbox = new Outbox(dependencies.clock());
         this.deferred = new DeferredAppends<>(DeferralLimits.DEFAULT, outbox::add, deferralCounts);
         this.wakeUp = wakeUp;
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
@@ -268,12 +268,18 @@ final class GroupLoop {
      */
     boolean iterate(long nowNanos) {
         iterationNanos = nowNanos;
+        outbox.onIteration();
         // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
         // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
+        boolean isSending = !outbox.isEmpty();
         completeDurableWrites();
         drainControl();
-        drainMailbox();
+        // New work waits until the entries of the previous work have been sent.
+        if (!isSending) {
+            drainMailbox();
+        }
+        iterationNanos = dependencies.clock().nanos();
         ticks.onEventsProcessed(iterationNanos, hasEvents());
         deferred.poll(iterationNanos);
         flush();
@@ -485,7 +491,7 @@ final class GroupLoop {
 
     /**
      * Submits writes, then sends messages, then notifies listeners, so that listeners see only effects already passed
-     * to storage and transport, except for deferred appends.
+     * to storage and transport, except for entries that the {@link Outbox} defers.
      */
     private void flush() {
         for (int round = 0; round < MAX_ROUNDS && !dirty.isEmpty(); round++) {

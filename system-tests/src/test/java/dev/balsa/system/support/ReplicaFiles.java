@@ -1,9 +1,12 @@
 package dev.balsa.system.support;
 
+import dev.balsa.log.io.FileIo;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -25,13 +28,25 @@ public record ReplicaFiles(int brokerId, Path directory) {
             }
             for (String name : names) {
                 long at = Files.mismatch(first.directory.resolve(name), other.directory.resolve(name));
-                if (at >= 0) {
+                if (at >= 0
+                        && !(name.equals(names.getLast())
+                                && (first.isPadding(name, at, other) || other.isPadding(name, at, first)))) {
                     differences.add(name + " of brokers " + first.brokerId + " and " + other.brokerId
                             + " differs from byte " + at + " on");
                 }
             }
         }
         return differences;
+    }
+
+    /** Whether the other's file ends here, and this one only has the zeros with which direct I/O fills a block. */
+    private boolean isPadding(String name, long at, ReplicaFiles other) throws IOException {
+        int padding = (int) (-at & (FileIo.BLOCK_BYTES - 1));
+        try (InputStream file = Files.newInputStream(directory.resolve(name))) {
+            file.skipNBytes(at);
+            return Files.size(other.directory.resolve(name)) == at
+                    && Arrays.equals(file.readNBytes(padding + 1), new byte[padding]);
+        }
     }
 
     private List<String> segments() throws IOException {

@@ -25,6 +25,7 @@ import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.testing.Copy;
@@ -39,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -269,8 +271,8 @@ class PartitionBackupTest {
                 late.restores.progress().getFirst().delay().orElseThrow().cause());
 
         cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
-        cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
-        assertEquals(files(1, COPY, ".log"), files(2, COPY, ".log"));
+        cluster.runUntil(() -> paddedSegments(1, COPY).equals(paddedSegments(3, COPY)));
+        assertEquals(paddedSegments(1, COPY), paddedSegments(2, COPY));
         cluster.leader(COPY)
                 .transferLeadership(OptionalInt.of(3), _ -> {}, failure -> Assertions.fail(failure.message()));
         cluster.runUntil(() -> cluster.leader(COPY).equals(late.replica(COPY)));
@@ -444,6 +446,17 @@ class PartitionBackupTest {
                 .filter(file -> file.getKey().toString().contains("/" + topic + "-0")
                         && file.getKey().toString().endsWith(suffix))
                 .collect(Collectors.toMap(Map.Entry::getKey, file -> ByteBuffer.wrap(file.getValue())));
+    }
+
+    /** Fills the last block of the active segment with zeros, as direct I/O does on a follower. */
+    private Map<Path, ByteBuffer> paddedSegments(int broker, String topic) {
+        TreeMap<Path, ByteBuffer> segments = new TreeMap<>(files(broker, topic, ".log"));
+        if (!segments.isEmpty()) {
+            byte[] active = segments.lastEntry().getValue().array();
+            int padded = Math.ceilDiv(active.length, FileIo.BLOCK_BYTES) * FileIo.BLOCK_BYTES;
+            segments.put(segments.lastKey(), ByteBuffer.wrap(Arrays.copyOf(active, padded)));
+        }
+        return segments;
     }
 
     private Cut capture(String topic) {
