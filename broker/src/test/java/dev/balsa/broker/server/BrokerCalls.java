@@ -107,6 +107,16 @@ final class BrokerCalls {
         return acknowledged.getFirst();
     }
 
+    /** Like {@link #fetchAll}, but repeats the fetch while the broker knows no leader, as a client would. */
+    static List<String> fetchAllWithRetry(LocalBrokers brokers, int via, String topic, int partition) {
+        return Awaitility.await()
+                .atMost(Duration.ofSeconds(15))
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(
+                        failure -> String.valueOf(failure.getMessage()).contains("NO_LEADER"))
+                .until(() -> fetchAll(brokers, via, topic, partition), _ -> true);
+    }
+
     static List<String> fetchAll(LocalBrokers brokers, int via, String topic, int partition) {
         List<String> values = new ArrayList<>();
         long offset = 0;

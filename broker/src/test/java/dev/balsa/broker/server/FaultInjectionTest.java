@@ -129,8 +129,8 @@ class FaultInjectionTest {
         inject(leader, Fault.newBuilder().setPause(Pause.getDefaultInstance()), 4_000);
         awaitOtherLeaderThan(leader);
         BrokerCalls.produceWithRetry(brokers, another(leader), "t", 0, "second");
-        // A call made during the pause completes after it.
-        assertEquals(List.of("first", "second"), BrokerCalls.fetchAll(brokers, leader, "t", 0));
+        // A call made during the pause completes after it. The broker may learn of the new term before its leader.
+        assertEquals(List.of("first", "second"), BrokerCalls.fetchAllWithRetry(brokers, leader, "t", 0));
         ListFaultsResponse now = faults(leader).listFaults(ListFaultsRequest.getDefaultInstance());
         assertEquals(0, now.getFaultsCount());
         assertEquals(1, now.getInjectedTotal());

@@ -92,7 +92,7 @@ class JournalCountChangeTest {
     }
 
     private static List<String> distinct(LocalBrokers brokers, String topic, int partition) {
-        return BrokerCalls.fetchAll(brokers, 1, topic, partition).stream()
+        return BrokerCalls.fetchAllWithRetry(brokers, 1, topic, partition).stream()
                 .distinct()
                 .toList();
     }

@@ -38,6 +38,9 @@ final class ClientRunner {
             try {
                 work();
             } catch (RuntimeException | Error e) {
+                // The report has only the message, and comes minutes later.
+                System.getLogger(ClientRunner.class.getName())
+                        .log(System.Logger.Level.ERROR, "A client of " + kind.text() + " failed", e);
                 failure = e;
             }
         });

@@ -93,10 +93,29 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         }
     }
 
+    @Override
+    public void sendMessage(Q message) {
+        unlessAborted(() -> super.sendMessage(message));
+    }
+
+    /**
+     * If a channel is shut down during its first calls, gRPC cancels them as if their caller had, and then throws for
+     * each further step. The listener learns of the failure anyway.
+     */
+    private void unlessAborted(Runnable step) {
+        try {
+            step.run();
+        } catch (IllegalStateException e) {
+            if (!channel.isShutdown()) {
+                throw e;
+            }
+        }
+    }
+
     /** Starts the timers only now, because another thread must not cancel a call that is still being sent. */
     @Override
     public void halfClose() {
-        super.halfClose();
+        unlessAborted(super::halfClose);
         sentAtMs = ticker.nowMs();
         ticker.wake();
     }
