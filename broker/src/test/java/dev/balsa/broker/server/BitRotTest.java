@@ -9,6 +9,7 @@ import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -58,7 +58,7 @@ class BitRotTest {
                 .until(() -> segments(1).equals(segments(2))
                         && segments(2).equals(segments(3))
                         && segments(1).values().stream()
-                                        .mapToLong(Long::longValue)
+                                        .mapToLong(ByteBuffer::remaining)
                                         .sum()
                                 > (long) RECORDS * RECORD_BYTES);
     }
@@ -68,15 +68,8 @@ class BitRotTest {
         brokers.close();
     }
 
-    private Map<String, Long> segments(int id) throws IOException {
-        try (Stream<Path> files = Files.list(brokers.directory(id).resolve("topics/t-0"))) {
-            Map<String, Long> sizes = new TreeMap<>();
-            for (Path file :
-                    files.filter(file -> file.toString().endsWith(".log")).toList()) {
-                sizes.put(file.getFileName().toString(), Files.size(file));
-            }
-            return sizes;
-        }
+    private Map<String, ByteBuffer> segments(int id) throws IOException {
+        return ComparableSegments.read(brokers.directory(id).resolve("topics/t-0"));
     }
 
     private Path segment(int id) {

@@ -147,35 +147,17 @@ class DiskCorruptionTest {
 
     /** Describes the first difference between the brokers' segments; empty if there is none. */
     private static String differentSegments(LocalBrokers brokers) throws IOException {
-        Map<Path, Long> first = segments(brokers.directory(1));
-        for (int id = 2; id <= 3; id++) {
-            Map<Path, Long> other = segments(brokers.directory(id));
-            if (!other.equals(first)) {
-                return "broker 1 has " + first + ", broker " + id + " has " + other;
-            }
-            for (Path file : first.keySet()) {
-                long at = Files.mismatch(
-                        brokers.directory(1).resolve(file),
-                        brokers.directory(id).resolve(file));
-                if (at >= 0) {
-                    return file + " of brokers 1 and " + id + " differs from byte " + at;
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            String name = "topics/t-" + partition;
+            var first = ComparableSegments.read(brokers.directory(1).resolve(name));
+            for (int id = 2; id <= 3; id++) {
+                var other = ComparableSegments.read(brokers.directory(id).resolve(name));
+                if (!other.equals(first)) {
+                    return name + " differs: broker 1 has " + first + ", broker " + id + " has " + other;
                 }
             }
         }
         return "";
-    }
-
-    private static Map<Path, Long> segments(Path broker) throws IOException {
-        Map<Path, Long> sizes = new TreeMap<>();
-        for (int partition = 0; partition < PARTITIONS; partition++) {
-            try (Stream<Path> files = Files.list(broker.resolve("topics/t-" + partition))) {
-                for (Path file :
-                        files.filter(path -> path.toString().endsWith(".log")).toList()) {
-                    sizes.put(broker.relativize(file), Files.size(file));
-                }
-            }
-        }
-        return sizes;
     }
 
     /** Corrupts one random file; each file type is equally likely. */
