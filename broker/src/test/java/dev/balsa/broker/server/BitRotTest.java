@@ -115,7 +115,9 @@ class BitRotTest {
     @Test
     void repairsCorruptionFoundAtStartup() throws Exception {
         int victim = leader();
-        byte[] intact = Files.readAllBytes(segment(victim));
+        // Without the padding of direct I/O, which a later entry would replace. The leader has none.
+        long entryBytes = Math.min(Files.size(segment(1)), Math.min(Files.size(segment(2)), Files.size(segment(3))));
+        byte[] intact = Arrays.copyOf(Files.readAllBytes(segment(victim)), (int) entryBytes);
         brokers.stop(victim);
         corrupt(segment(victim), 320_000, 150_000);
         brokers.start(victim);
