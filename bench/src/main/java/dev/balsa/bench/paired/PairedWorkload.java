@@ -5,7 +5,7 @@ import dev.balsa.bench.cluster.LogCluster;
 import dev.balsa.bench.runner.Trial;
 import java.util.Map;
 
-/** What a slice does. The amounts take about a second on two cores. */
+/** The workloads of the benchmark. The records of one slice take about a second on two cores. */
 enum PairedWorkload {
     BULK("1 KiB, 6 partitions, unthrottled", 6, 1024, 150_000),
     FETCH("consume 1 KiB records from the page cache, 6 partitions", 6, 1024, 1_000_000),

@@ -23,7 +23,7 @@ final class BackgroundWork {
 
     /**
      * Throttles preallocation of spare journal files, which competes with broker startup for CPU and disk. With 64 MiB
-     * files, a new journal has all its spares after 8 seconds. The journals of a directory divide the rate.
+     * files, a new journal has all its spares after 8 seconds. A directory's journals share this rate limit.
      */
     private static final long SPARE_BYTES_PER_SECOND = 25L << 20;
 

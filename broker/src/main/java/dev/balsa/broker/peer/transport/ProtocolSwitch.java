@@ -65,7 +65,7 @@ final class ProtocolSwitch extends ChannelInboundHandlerAdapter {
     private final FrameAlignedAllocator readSizes = FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ);
     private final ChannelFutureListener onListenerClosed = _ -> abort();
 
-    /** What has arrived while the connection is on its way to the gRPC server. */
+    /** The bytes received before the gRPC server has taken over the connection. */
     private final ArrayDeque<ByteBuf> held = new ArrayDeque<>();
 
     private @Nullable Future<?> timeout;

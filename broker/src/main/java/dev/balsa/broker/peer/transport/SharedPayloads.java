@@ -62,7 +62,7 @@ final class SharedPayloads {
             counters.sharedBytes.add(length);
             taken = copy.retainedSlice();
         } else {
-            // Without spare capacity, TLS cannot append to the buffer.
+            // The exact capacity keeps the TLS handler from coalescing other writes into this shared buffer.
             taken = allocator.ioBuffer(length, length).writeBytes(entry.frame(), offset, length);
             if (slot.connections > 1 && keptBytes + length <= MAX_KEPT_BYTES) {
                 keptBytes += length;
