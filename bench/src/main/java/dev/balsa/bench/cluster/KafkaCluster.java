@@ -41,7 +41,7 @@ public final class KafkaCluster implements LogCluster {
             "-Djava.awt.headless=true");
 
     /** The heap has the same size as Balsa's. */
-    private static final List<String> BENCHMARK_JVM_OPTIONS = Stream.concat(
+    public static final List<String> BENCHMARK_JVM_OPTIONS = Stream.concat(
                     Stream.of("-Xms1g", "-Xmx1g"), SCRIPT_JVM_OPTIONS.stream())
             .toList();
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and owns the clusters of a trial. */
@@ -40,6 +41,16 @@ final class Arms implements AutoCloseable {
             return build.equals(ClusterScenario.KAFKA);
         }
     }
+
+    /**
+     * Makes the JIT compiler optimize a method after a tenth of the calls that a broker's options require. A fetch of a
+     * megabyte is a single call, so the fetch path would otherwise be warm only after hundreds of gigabytes.
+     */
+    private static final List<String> EARLY_COMPILATION = List.of(
+            "-XX:Tier4InvocationThreshold=2000",
+            "-XX:Tier4MinInvocationThreshold=400",
+            "-XX:Tier4CompileThreshold=5000",
+            "-XX:Tier4BackEdgeThreshold=40000");
 
     private final Path directory;
     private final List<String> configs;
@@ -76,6 +87,10 @@ final class Arms implements AutoCloseable {
         BalsaCluster balsa = new BalsaCluster(home, build, Cluster.BROKERS, configs);
         clusters.add(balsa);
         balsa.processes().environment(Map.of("BENCH_SWITCHES", switchFile.toString()));
+        for (int id = 1; id <= Cluster.BROKERS; id++) {
+            Files.createDirectories(balsa.processes().brokerDirectory(id));
+            Files.write(balsa.processes().broker(id).jvmOptions(), EARLY_COMPILATION);
+        }
         if (usesTls) {
             certificates = balsa.startSecure();
         } else {
@@ -88,7 +103,9 @@ final class Arms implements AutoCloseable {
         KafkaCluster kafka = new KafkaCluster(
                 home,
                 Cluster.BROKERS,
-                List.of("log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"));
+                List.of("log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"),
+                Stream.concat(KafkaCluster.BENCHMARK_JVM_OPTIONS.stream(), EARLY_COMPILATION.stream())
+                        .toList());
         clusters.add(kafka);
         if (certificates == null) {
             kafka.start();

@@ -29,7 +29,8 @@ import picocli.CommandLine.Parameters;
         name = "paired",
         description = {
             "CPU time, throughput and latency of builds side by side, with a control, to about 5 percent.",
-            "A workload takes 5 to 25 minutes per client. Each cluster needs 3 GiB of memory and 8 GiB of disk."
+            "A workload takes 5 to 25 minutes per client. Each cluster needs 3 GiB of memory and 8 GiB of disk.",
+            "It exits with 1 if a cluster did not become warm, or the control or a margin exceeds 5 percent."
         })
 public final class Paired extends Scenario {
     /** With fewer, the bootstrap underestimates the interval. */
@@ -44,6 +45,7 @@ public final class Paired extends Scenario {
     private static final double MAX_COMPILER_SHARE = 0.08;
 
     private static final int WARM_UP_CYCLES = 10;
+    private static final double RESOLUTION_PERCENT = 5;
 
     @Parameters(
             paramLabel = "SUBJECT",
@@ -102,14 +104,15 @@ public final class Paired extends Scenario {
                 }
                 for (PairedWorkload workload : workloads) {
                     for (Client client : clients) {
-                        measure(trial, workload, client, arms.all());
+                        measure(runner.report(), trial, workload, client, arms.all());
                     }
                 }
             }
         });
     }
 
-    private void measure(Trial trial, PairedWorkload workload, Client client, List<Arm> all) throws Exception {
+    private void measure(Report report, Trial trial, PairedWorkload workload, Client client, List<Arm> all)
+            throws Exception {
         List<Arm> arms = all.stream()
                 .filter(arm -> client == Client.KAFKA || arm.cluster().client() == client)
                 .toList();
@@ -128,10 +131,14 @@ public final class Paired extends Scenario {
                 cold.report(trial, table + ", cold JVMs");
             }
             trial.progress("warming up: " + table);
-            warmUp(trial, arms, loads);
+            double share = warmUp(trial, arms, loads);
             PairedResults results = new PairedResults(workload, arms, new Cycles(arms, loads), idle(trial, arms));
             run(trial, results, Math.max(2, trial.scaled(maxCycles)));
             results.report(trial, table);
+            // A scaled-down run only shows that the scenario works.
+            if (trial.scaled(maxCycles) >= maxCycles) {
+                doubts(share, results).forEach(doubt -> report.addFailure(table + ": " + doubt));
+            }
             for (Arm arm : arms) {
                 count(trial.of(table, arm.name()), arm, Objects.requireNonNull(loads.get(arm.cluster())));
             }
@@ -143,7 +150,24 @@ public final class Paired extends Scenario {
         }
     }
 
-    private void warmUp(Trial trial, List<Arm> arms, Map<LogCluster, SlicedLoad> loads) throws Exception {
+    /** Returns the reasons why the results do not resolve what this benchmark promises. */
+    private static List<String> doubts(double compilerShare, PairedResults results) {
+        List<String> doubts = new ArrayList<>();
+        if (compilerShare > MAX_COMPILER_SHARE) {
+            doubts.add("the JIT compilers had not finished; raise --warm-up");
+        }
+        if (!(results.marginPercent() <= RESOLUTION_PERCENT)) {
+            doubts.add("a margin is " + Report.format(results.marginPercent()) + " %; raise --max-cycles");
+        }
+        if (!(results.controlErrorPercent() <= RESOLUTION_PERCENT)) {
+            doubts.add("the control is off by " + Report.format(results.controlErrorPercent())
+                    + " %; use a quieter machine, or switches within one cluster");
+        }
+        return doubts;
+    }
+
+    /** Returns the largest share of a cluster's CPU time that its JIT compilers took at the end. */
+    private double warmUp(Trial trial, List<Arm> arms, Map<LogCluster, SlicedLoad> loads) throws Exception {
         long endNanos =
                 System.nanoTime() + trial.seconds(warmUpSeconds * loads.size()).toNanos();
         double share;
@@ -156,6 +180,7 @@ public final class Paired extends Scenario {
             share = arms.stream().mapToDouble(cycles::compilerShare).max().orElseThrow();
             trial.progress("the JIT compilers took up to " + Report.format(100 * share) + " % of a cluster's time");
         } while (share > MAX_COMPILER_SHARE && System.nanoTime() - endNanos < 0);
+        return share;
     }
 
     private void run(Trial trial, PairedResults results, int cycles) throws Exception {

@@ -11,7 +11,7 @@ import java.util.function.ToDoubleFunction;
 /**
  * Turns the slices of a workload into the rows of a table.
  *
- * @param arms the baseline first
+ * @param arms the baseline first, and then its control
  * @param idle the CPU time of each arm's brokers while the clients are connected but idle, which is subtracted
  */
 record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map<Arm, ThreadTimes> idle) {
@@ -37,6 +37,11 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
                 .mapToDouble(arm -> ratio(arm, cost(Sample::brokerSeconds)).marginPercent())
                 .max()
                 .orElseThrow();
+    }
+
+    /** By how much the control's broker CPU time differs from the baseline's. */
+    double controlErrorPercent() {
+        return 100 * Math.abs(ratio(arms.get(1), cost(Sample::brokerSeconds)).ratio() - 1);
     }
 
     void report(Trial trial, String table) {

@@ -9,8 +9,8 @@ import java.util.Map;
 enum PairedWorkload {
     BULK("1 KiB, 6 partitions, unthrottled", 6, 1024, 150_000),
     FETCH("consume 1 KiB records from the page cache, 6 partitions", 6, 1024, 1_000_000),
-    SINGLE("100 B, 6 partitions, one record in flight", 6, 100, 1_000),
-    LATENCY("1 KiB, 6 partitions, 1,000 records/s, to the consumer", 6, 1024, 1_000),
+    SINGLE("100 B, 6 partitions, one record in flight", 6, 100, 500),
+    LATENCY("1 KiB, 6 partitions, one record in flight, to the consumer", 6, 1024, 500),
     /** Longer, so that most writes follow the previous one of their partition as closely as under a steady load. */
     SPREAD("100 B, 1,000 partitions, 1,000 records/s", 1_000, 100, 5_000);
 
@@ -45,7 +45,7 @@ enum PairedWorkload {
             case BULK -> new BulkWrites(target, records);
             case FETCH -> new WholeReads(target, records);
             case SINGLE -> new SingleWrites(target, records, 0, false);
-            case LATENCY -> new SingleWrites(target, records, PER_SECOND, true);
+            case LATENCY -> new SingleWrites(target, records, 0, true);
             case SPREAD -> new SingleWrites(target, records, PER_SECOND, false);
         };
     }

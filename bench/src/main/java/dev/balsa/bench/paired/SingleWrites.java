@@ -28,7 +28,10 @@ final class SingleWrites implements SlicedLoad {
     private volatile Completions delivered = new Completions(0);
     private volatile boolean isClosed;
 
-    /** @param perSecond 0 to send each record when the previous one is acknowledged */
+    /**
+     * @param perSecond 0 to send each record once the previous one is acknowledged and, with a consumer, delivered
+     * @param hasConsumer requires a {@code perSecond} of 0
+     */
     SingleWrites(LoadTarget target, int records, int perSecond, boolean hasConsumer) {
         this.target = target;
         this.records = records;
@@ -58,7 +61,6 @@ final class SingleWrites implements SlicedLoad {
 
     @Override
     public Slice.Work runSlice() throws Exception {
-        delivered = new Completions(records);
         Completions acknowledged = new Completions(records);
         long startNanos = System.nanoTime();
         for (int i = 0; i < records; i++) {
@@ -66,7 +68,8 @@ final class SingleWrites implements SlicedLoad {
                 LockSupport.parkNanos(startNanos + TimeUnit.SECONDS.toNanos(i) / perSecond - System.nanoTime());
                 send(i, acknowledged);
             } else {
-                Completions one = new Completions(1);
+                Completions one = new Completions(consumer == null ? 1 : 2);
+                delivered = one;
                 send(i, one);
                 one.await();
                 acknowledged.accept(null);
@@ -78,7 +81,6 @@ final class SingleWrites implements SlicedLoad {
         if (consumer == null) {
             return new Slice.Work(records, seconds, Map.of(ACK, ack));
         }
-        delivered.await();
         return new Slice.Work(
                 records,
                 seconds,

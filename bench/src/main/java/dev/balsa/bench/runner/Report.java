@@ -37,7 +37,7 @@ public final class Report {
         samples.add(sample);
     }
 
-    void addFailure(String description) {
+    public void addFailure(String description) {
         failures.add(description);
     }
 

@@ -21,8 +21,8 @@ import picocli.CommandLine.Option;
         description = {
             "Throughput, CPU time and failover of Balsa distributions side by side.",
             "A trial is a new cluster that takes 1 KiB records at full speed, serves them to a consumer,"
-                    + " and loses a leader to kill -9 under a light load. It takes 30 to 80 s. BALSA_JAVA_OPTS"
-                    + " applies to all subjects."
+                    + " and loses a leader to kill -9 under a light load. It takes 30 to 80 s. A subject's JVM options"
+                    + " are those in its conf/server.options."
         })
 public final class Builds extends ClusterScenario {
     private static final String TOPIC = "load";
