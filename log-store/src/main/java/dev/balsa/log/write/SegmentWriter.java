@@ -24,8 +24,8 @@ public final class SegmentWriter {
 
     /** After this time without a round, the writer stops polling its queue and has to be woken. */
     private static final long IDLE_NANOS = 1_000_000_000L;
-    /** A group with this many bytes in memory triggers a round immediately. */
-    static final long URGENT_BYTES = 128 << 10;
+    /** A group with this many bytes in memory triggers a round immediately. Smaller writes cost more per byte. */
+    private static final long URGENT_BYTES = 1 << 20;
 
     /** While little data waits, each write of a round delays the next round by this time. */
     private static final long NANOS_PER_WRITE = 5_000_000L;
