@@ -72,7 +72,8 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
                                 + (brokerId < 0 ? "this broker" : "broker " + brokerId)
                                 + " allow; restart it with at least -Xmx" + HeapBudget.HEAP_PER_BATCH * sizeMib
                                 + "m -XX:MaxDirectMemorySize="
-                                + BATCHES_PER_DIRECT_MEMORY * (RecordBatch.MAX_BYTES >> 20) + "m in BALSA_JAVA_OPTS";
+                                + BATCHES_PER_DIRECT_MEMORY * (RecordBatch.MAX_BYTES >> 20)
+                                + "m in BALSA_JAVA_OPTS, or in its jvm.options if balsa up starts it";
 
                     case FORMAT ->
                         "the " + RecordBatch.MAX_BYTES + " bytes that Balsa supports; send smaller batches or records";
