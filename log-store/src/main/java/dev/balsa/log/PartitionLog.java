@@ -1,6 +1,6 @@
 package dev.balsa.log;
 
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
@@ -42,9 +42,10 @@ public interface PartitionLog extends GroupLog {
      * Like {@link #readFromOffset(long, int)}, but may leave large batches in their file. Then every data entry of the
      * result has a {@link dev.balsa.log.entry.StoredEntry#inFile}, and the first begins at {@code offset}.
      *
-     * @param mapped null to copy all entries
+     * @param sendfile null to copy all entries
      */
-    default StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
+    default StoredEntries readFromOffset(long offset, int maxBytes, @Nullable SendfileReads sendfile)
+            throws IOException {
         return readFromOffset(offset, maxBytes);
     }
 

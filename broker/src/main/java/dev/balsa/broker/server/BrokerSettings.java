@@ -84,7 +84,7 @@ public final class BrokerSettings {
     // The disk space of a row in the state database and in its snapshot file.
     private static final int BYTES_PER_PRODUCER = 256;
     private static final int BYTES_PER_TRANSACTIONAL_ID = 256;
-    /** For the JVM, the state database, mapped reads, the HTTP listener and connections that are being rejected. */
+    /** For the JVM, the state database, sendfile, the HTTP listener and connections that are being rejected. */
     private static final int OTHER_DESCRIPTORS = 768 + ConnectionBudget.ENTRANCE;
 
     private static final int DESCRIPTORS_PER_NODE = 16;

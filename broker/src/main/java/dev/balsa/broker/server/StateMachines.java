@@ -55,7 +55,7 @@ import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SpacePriority;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -232,14 +232,14 @@ final class StateMachines {
 
     private ReadPools readPools() {
         BrokerThreads threads = context.threads();
-        var mapped = new MappedReads(context.clock(), threads.coldReads(), threads::scheduleUnlessStopped);
-        context.resources().onClose("mapped reads", mapped);
+        var sendfile = new SendfileReads(context.clock(), threads.coldReads(), threads::scheduleUnlessStopped);
+        context.resources().onClose("sendfile reads", sendfile);
         context.monitors().metrics.add(samples -> {
-            samples.add(Metric.FETCH_SENDFILE_BYTES, (double) mapped.sentBytes());
-            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, (double) mapped.copiedBytes());
-            samples.add(Metric.FETCH_SENDFILE_OPEN_FILES, mapped.openCount());
+            samples.add(Metric.FETCH_SENDFILE_BYTES, (double) sendfile.sentBytes());
+            samples.add(Metric.FETCH_SENDFILE_EXPIRED_BYTES, (double) sendfile.copiedBytes());
+            samples.add(Metric.FETCH_SENDFILE_OPEN_FILES, sendfile.openCount());
         });
-        return new ReadPools(threads.coldReads(), threads.backlogReads(), mapped);
+        return new ReadPools(threads.coldReads(), threads.backlogReads(), sendfile);
     }
 
     private PartitionDependencies partitionDependencies(Replication replication, Features features) {

@@ -81,6 +81,9 @@ public final class EntryFrame {
     private static final int BATCH_RECORD_COUNT_AT = 57;
     private static final byte BATCH_MAGIC = 2;
 
+    /** The position in the frame of a data entry from which on the payload's checksum covers all bytes. */
+    public static final int BATCH_CHECKSUM_FROM = HEADER_BYTES + BATCH_CRC_FROM;
+
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
@@ -231,7 +234,7 @@ public final class EntryFrame {
 
     /** The position in the frame from which on {@link #payloadChecksum} covers all bytes. */
     public static int payloadChecksumFrom(Entry entry) {
-        return entry.kind() == EntryKind.DATA ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
+        return entry.kind() == EntryKind.DATA ? BATCH_CHECKSUM_FROM : HEADER_BYTES;
     }
 
     public static int payloadChecksum(Entry entry) {
@@ -258,12 +261,21 @@ public final class EntryFrame {
      * @param frameAt where in the array the frame begins
      */
     public static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt) throws CorruptEntryException {
-        boolean data = header.kind() == EntryKind.DATA;
-        int from = data ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
-        if (checksum(bytes, frameAt + from, header.lengthBytes() - from) != header.payloadChecksum()) {
+        int from = header.kind() == EntryKind.DATA ? BATCH_CHECKSUM_FROM : HEADER_BYTES;
+        verifyPayload(header, bytes, frameAt, checksum(bytes, frameAt + from, header.lengthBytes() - from));
+    }
+
+    /**
+     * Verifies a payload whose checksum the caller has computed, for a batch from {@link #BATCH_CHECKSUM_FROM} on.
+     *
+     * @param bytes need not extend beyond the header of the batch
+     */
+    public static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt, int checksum)
+            throws CorruptEntryException {
+        if (checksum != header.payloadChecksum()) {
             throw new CorruptEntryException("payload of entry " + header.index() + " does not match its checksum");
         }
-        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES) : null;
+        String mismatch = header.kind() == EntryKind.DATA ? batchMismatch(header, bytes, frameAt + HEADER_BYTES) : null;
         if (mismatch != null) {
             throw new CorruptEntryException("batch of entry " + header.index() + ": " + mismatch);
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A verified entry that may share its buffer with others.
  *
  * @param payload a view from position 0 to the limit; must not be modified. It may be direct.
- * @param inFile takes the place of the payload, which is then empty, in the data entries of a {@link MappedRead}
+ * @param inFile takes the place of the payload, which is then empty, in the data entries of a {@link SendfileRead}
  */
 public record StoredEntry(
         EntryHeader header, ByteBuffer payload, @Nullable FileBatch inFile) {

@@ -10,7 +10,7 @@ import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.schedule.BackgroundTask;
@@ -538,13 +538,14 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
-    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
+    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable SendfileReads sendfile)
+            throws IOException {
         return read(() -> {
             if (offset < compacted.endOffset()) {
                 return StoredEntries.of(compacted.read(offset, maxBytes));
             }
             requireNotMissing(offset);
-            return segments.readFromOffset(offset, maxBytes, mapped);
+            return segments.readFromOffset(offset, maxBytes, sendfile);
         });
     }
 

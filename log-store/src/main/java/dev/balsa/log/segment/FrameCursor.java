@@ -3,14 +3,15 @@ package dev.balsa.log.segment;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.entry.MappedRead;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileRead;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,9 @@ final class FrameCursor implements AutoCloseable {
     private final OpenFiles.Lease lease;
     private final ByteBuffer scratch;
     private final long endPosition;
-    private final int chunkBytes;
+    private int chunkBytes;
+    /** Whether a {@link SendfileRead} closes the lease. */
+    private boolean isLeasePassedOn;
 
     private ByteBuffer buffer;
     /** Whether the buffer backs returned entries, as opposed to being the scratch buffer. */
@@ -111,9 +114,8 @@ final class FrameCursor implements AutoCloseable {
         EntryHeader header = header();
         int length = header.lengthBytes();
         if (!isBufferShared || !seek(position, length)) {
-            // Batches tend to have equal sizes, so this rarely reads a part of one that does not fit.
             long roomBytes = Math.min(limitPosition - position, FetchBufferPool.BUFFER_BYTES - EntryFrame.HEADER_BYTES);
-            long wantedBytes = Math.max(1, roomBytes / length) * length + EntryFrame.HEADER_BYTES;
+            long wantedBytes = wantedBytes(roomBytes, length);
             isBufferShared = true;
             load(memory.reserve((int) Math.min(wantedBytes, endPosition - position)), position, length);
         }
@@ -127,19 +129,57 @@ final class FrameCursor implements AutoCloseable {
         return new StoredEntry(header, buffer.slice(at + EntryFrame.HEADER_BYTES, length - EntryFrame.HEADER_BYTES));
     }
 
-    /** Maps the entries from the current one on, or returns null if they should be copied. */
+    /** Begins a read that leaves large batches in the file, or returns null if the entries should be copied. */
     @Nullable
-    MappedRead map(MappedReads reads, int maxBytes) throws IOException {
-        return reads.open(lease.handle(), position, header(), endPosition, maxBytes);
+    SendfileRead open(SendfileReads reads, int maxBytes) throws IOException {
+        SendfileRead read = reads.open(lease.handle(), lease, position, header(), endPosition, maxBytes);
+        if (read != null) {
+            isLeasePassedOn = true;
+            // The read knows only of evictions from now on.
+            buffer = scratch.limit(0);
+        }
+        return read;
     }
 
-    /** Verifies the current entry in the mapping, and advances. The cursor is unusable once the read is closed. */
-    StoredEntry entry(MappedRead read) throws IOException {
-        StoredEntry entry = read.verify(header(), position);
-        buffer = read.loadedBytes();
-        bufferEndPosition = read.loadedEndPosition();
+    /**
+     * Verifies the current entry and advances. A large batch passes through the scratch buffer, which stays in the
+     * processor's cache. The cursor is unusable once the read is closed.
+     *
+     * @param limitPosition the entries before this file position will be wanted too
+     */
+    StoredEntry entry(SendfileRead read, long limitPosition) throws IOException {
+        EntryHeader header = header();
+        long start = position;
+        long wantedEnd = start + wantedBytes(limitPosition - start, header.lengthBytes());
+        chunkBytes = Math.clamp(wantedEnd - start, 0, scratch.capacity());
+        if (!SendfileRead.staysInFile(header)) {
+            return read.addCopy(entry(), start);
+        }
+        byte[] headers = new byte[EntryFrame.HEADER_BYTES + EntryFrame.BATCH_HEADER_BYTES];
+        fill(start, headers.length);
+        buffer.get(headers);
+        var checksum = new CRC32C();
+        long end = start + header.lengthBytes();
+        for (long at = start + EntryFrame.BATCH_CHECKSUM_FROM; at < end; ) {
+            chunkBytes = Math.clamp(wantedEnd - at, 0, scratch.capacity());
+            fill(at, 1);
+            int part = (int) Math.min(end - at, buffer.remaining());
+            checksum.update(buffer.slice(buffer.position(), part));
+            at += part;
+        }
+        try {
+            EntryFrame.verifyPayload(header, ByteBuffer.wrap(headers), 0, (int) checksum.getValue());
+        } catch (CorruptEntryException corrupt) {
+            throw new CorruptEntryException(path, position, String.valueOf(corrupt.getMessage()));
+        }
         skip();
-        return entry;
+        return read.addInFile(
+                header, start, ByteBuffer.wrap(headers).slice(EntryFrame.HEADER_BYTES, EntryFrame.BATCH_HEADER_BYTES));
+    }
+
+    /** Batches tend to have equal sizes, so this rarely includes a part of one that does not fit. */
+    private static long wantedBytes(long roomBytes, int entryBytes) {
+        return Math.max(1, roomBytes / entryBytes) * entryBytes + EntryFrame.HEADER_BYTES;
     }
 
     private void copyTo(byte[] target) throws IOException {
@@ -188,7 +228,9 @@ final class FrameCursor implements AutoCloseable {
     @Override
     public void close() throws IOException {
         buffers.release(scratch);
-        lease.close();
+        if (!isLeasePassedOn) {
+            lease.close();
+        }
     }
 
     private EntryHeader verifiedHeader() throws IOException {

@@ -2,6 +2,7 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class OpenFiles {
     }
 
     /** Keeps a file open until the lease is closed. */
-    final class Lease implements AutoCloseable {
+    final class Lease implements Closeable {
         private final OpenFile file;
         private boolean ended;
 

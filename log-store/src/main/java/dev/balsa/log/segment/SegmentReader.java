@@ -4,8 +4,8 @@ import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.entry.MappedRead;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileRead;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.ParallelIo;
 import dev.balsa.raft.log.Entry;
@@ -85,9 +85,9 @@ final class SegmentReader {
     /**
      * Like {@link #fromIndex}, starting with the entry that contains {@code offset}.
      *
-     * @param mapped null to copy all entries
+     * @param sendfile null to copy all entries
      */
-    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes, @Nullable MappedReads mapped)
+    StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes, @Nullable SendfileReads sendfile)
             throws IOException {
         SparseIndex rows = rows(segment);
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
@@ -98,10 +98,10 @@ final class SegmentReader {
                 cursor.skip();
             }
             // A reader that starts within a batch may have to decode it.
-            MappedRead inFile =
-                    mapped == null || cursor.header().baseOffset() < offset ? null : cursor.map(mapped, maxBytes);
+            SendfileRead inFile =
+                    sendfile == null || cursor.header().baseOffset() < offset ? null : cursor.open(sendfile, maxBytes);
             if (inFile != null) {
-                StoredEntries entries = readMapped(cursor, inFile, maxBytes);
+                StoredEntries entries = readInFile(cursor, inFile, maxBytes);
                 return entries != null ? entries : fromOffset(segment, offset, maxBytes, null);
             }
             ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers);
@@ -113,10 +113,12 @@ final class SegmentReader {
     }
 
     /** Returns null if the first entry fails. An ordinary read then finds out why, and reports it. */
-    private static @Nullable StoredEntries readMapped(FrameCursor cursor, MappedRead inFile, int maxBytes) {
+    private static @Nullable StoredEntries readInFile(FrameCursor cursor, SendfileRead inFile, int maxBytes) {
+        long limitPosition = cursor.position() + maxBytes;
         try (inFile) {
             return new StoredEntries(
-                    read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(inFile)), inFile::discardAll);
+                    read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(inFile, limitPosition)),
+                    inFile::discardAll);
         } catch (IOException unreadable) {
             inFile.discardAll();
             return null;

@@ -5,7 +5,7 @@ import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.SyncFailedException;
@@ -505,8 +505,9 @@ public final class SegmentedLog implements AutoCloseable {
         return readFromOffset(offset, maxBytes, null);
     }
 
-    /** As {@link dev.balsa.log.PartitionLog#readFromOffset(long, int, MappedReads)}. */
-    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable MappedReads mapped) throws IOException {
+    /** As {@link dev.balsa.log.PartitionLog#readFromOffset(long, int, SendfileReads)}. */
+    public StoredEntries readFromOffset(long offset, int maxBytes, @Nullable SendfileReads sendfile)
+            throws IOException {
         LogView current = readable();
         if (offset >= current.end().nextOffset()) {
             return StoredEntries.NONE;
@@ -516,7 +517,7 @@ public final class SegmentedLog implements AutoCloseable {
                     + current.prefix().startOffset());
         }
         try {
-            return reader.fromOffset(current.segmentForOffset(offset), offset, maxBytes, mapped);
+            return reader.fromOffset(current.segmentForOffset(offset), offset, maxBytes, sendfile);
         } catch (IOException unreadable) {
             throw reader.translateFailure(unreadable, offset < startOffset(), "offset " + offset);
         }

@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.broker.server.LocalBrokers;
 import dev.balsa.kafka.KafkaTestCluster;
 import dev.balsa.kafka.RawClient;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.io.MappedRange;
 import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -45,10 +43,11 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Fetches of large batches from segments. Each record is a batch, and broker 1 is the preferred leader. */
 @Tag("full")
 @Timeout(240)
+@EnabledOnOs(OS.LINUX)
 class SendfileFetchTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final int VERSION = 12;
@@ -71,14 +71,6 @@ class SendfileFetchTest {
     Path directory;
 
     private KafkaTestCluster cluster;
-
-    @BeforeEach
-    void requireMappings() throws IOException {
-        try (FileHandle file = new NioFileIo().open(Files.writeString(directory.resolve("probe"), "x"));
-                MappedRange range = file.map(0, 1)) {
-            assumeTrue(range != null, "mappings need Linux 5.14");
-        }
-    }
 
     @AfterEach
     void stop() {
@@ -298,7 +290,6 @@ class SendfileFetchTest {
             eventually(() -> {
                 assertFalse(Files.exists(file));
                 assertEquals(0, metric(1, OPEN));
-                assertFalse(Files.readString(Path.of("/proc/self/maps")).contains(file.toString()));
             });
             assertTrue(metric(1, EXPIRED) > 0);
             var fetched = partitionOf((FetchResponseData) client.receive(ApiKeys.FETCH, VERSION));

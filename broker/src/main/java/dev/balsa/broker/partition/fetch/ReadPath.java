@@ -17,7 +17,7 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.raft.log.Entry;
@@ -524,7 +524,7 @@ public final class ReadPath {
         long compactedOffset = log.compacted().endOffset();
         inBackground(
                 coldReads.forOffset(log, request.offset()),
-                () -> readWithPermit(request.offset(), scanBytes, request.acceptsFiles() ? coldReads.mapped() : null),
+                () -> readWithPermit(request.offset(), scanBytes, request.acceptsFiles() ? coldReads.sendfile() : null),
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
@@ -549,15 +549,15 @@ public final class ReadPath {
     }
 
     /** Returns empty if the read must be repeated, because too many others have not been charged yet. */
-    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes, @Nullable MappedReads mapped)
+    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes, @Nullable SendfileReads sendfile)
             throws IOException {
         if (!coldReads.regularReads().awaitRoom(clock.nanos())) {
             return Optional.empty();
         }
-        StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes, mapped));
+        StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes, sendfile));
         if (scanBytes < MIN_SCAN_BYTES && SparseBatches.hasGap(entries.list())) {
             entries.close();
-            return readWithPermit(offset, MIN_SCAN_BYTES, mapped);
+            return readWithPermit(offset, MIN_SCAN_BYTES, sendfile);
         }
         if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();

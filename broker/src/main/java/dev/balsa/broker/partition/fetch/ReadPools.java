@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.log.PartitionLog;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
- * @param mapped for readers that can send batches from their files; null to copy all batches
+ * @param sendfile for readers that can send batches from their files; null to copy all batches
  */
 public record ReadPools(
         Executor general,
         Executor backlog,
-        @Nullable MappedReads mapped,
+        @Nullable SendfileReads sendfile,
         LargeReadPermit largeReads,
         UnchargedReads regularReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
@@ -25,8 +25,8 @@ public record ReadPools(
         this(general, backlog, null);
     }
 
-    public ReadPools(Executor general, Executor backlog, @Nullable MappedReads mapped) {
-        this(general, backlog, mapped, new LargeReadPermit(), new UnchargedReads());
+    public ReadPools(Executor general, Executor backlog, @Nullable SendfileReads sendfile) {
+        this(general, backlog, sendfile, new LargeReadPermit(), new UnchargedReads());
     }
 
     /** Uses one executor for all reads. */

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * The batches that a read returns. Only they are charged to the reader, so they must not keep much else alive.
  *
- * @param inFiles takes the place of {@code inMemory} after a mapped read
+ * @param inFiles takes the place of {@code inMemory} after a read for {@code sendfile}
  * @param memory backs the batches
  */
 record ReturnedBatches(List<ByteBuffer> inMemory, List<FileBatch> inFiles, StoredEntries memory) {

@@ -61,31 +61,24 @@ final class ColdWindows {
 
     /** Must precede the read, after which the range is cached in any case. */
     void beforeRead(Path path, FileHandle file, long position, int bytes) throws IOException {
-        beforeRead(path, file, position, bytes, /* endsInCache= */ false);
-    }
-
-    /** @param endsInCache whether the last page is known to be cached, which saves asking the kernel about windows */
-    void beforeRead(Path path, FileHandle file, long position, int bytes, boolean endsInCache) throws IOException {
         if (maxWindows == 0) {
             return;
         }
         for (long start = position - position % WINDOW_BYTES; start < position + bytes; start += WINDOW_BYTES) {
             Window window = new Window(path, start);
-            // After a cold window, the kernel's own read-ahead may have reached that page.
-            admit(window, file, endsInCache && !continuesColdRead(window));
-            if (continuesColdRead(window) && admit(new Window(path, start + WINDOW_BYTES), file, false)) {
+            admit(window, file);
+            if (continuesColdRead(window) && admit(new Window(path, start + WINDOW_BYTES), file)) {
                 pages.prefetch(path, start + WINDOW_BYTES, WINDOW_BYTES);
             }
         }
     }
 
     /** Returns whether the window is cold and was not tracked before. */
-    private boolean admit(Window window, FileHandle file, boolean isCached) throws IOException {
+    private boolean admit(Window window, FileHandle file) throws IOException {
         if (touch(window)) {
             return false;
         }
-        boolean isCold = !isCached
-                && window.position + WINDOW_BYTES <= file.size()
+        boolean isCold = window.position + WINDOW_BYTES <= file.size()
                 && !pages.isCached(window.path, window.position, WINDOW_BYTES)
                 && countMiss(window) <= MAX_MISSES;
         Window replaced = add(isCold ? cold : warm, window);

@@ -16,13 +16,11 @@ public interface FileHandle extends AutoCloseable {
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Maps a range of the file, which the caller must close. Blocks.
+     * Begins to watch a range that is about to be {@link #read}, so that it can then be sent from the page cache.
      *
-     * @param bytes at least 1
-     * @return null if the range should be {@link #read} instead: the platform cannot map it safely, it seems not to be
-     *     cached, or the file is shorter or gone
+     * @return null if the platform cannot tell what is cached
      */
-    default @Nullable MappedRange map(long position, int bytes) throws IOException {
+    default @Nullable CachedRange watch(long position, int bytes) {
         return null;
     }
 

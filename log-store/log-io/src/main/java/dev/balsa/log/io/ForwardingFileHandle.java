@@ -23,8 +23,8 @@ public abstract class ForwardingFileHandle implements FileHandle {
     }
 
     @Override
-    public @Nullable MappedRange map(long position, int bytes) throws IOException {
-        return file.map(position, bytes);
+    public @Nullable CachedRange watch(long position, int bytes) {
+        return file.watch(position, bytes);
     }
 
     @Override

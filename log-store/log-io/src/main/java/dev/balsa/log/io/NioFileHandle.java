@@ -49,17 +49,8 @@ final class NioFileHandle implements FileHandle {
     }
 
     @Override
-    public @Nullable MappedRange map(long position, int bytes) throws IOException {
-        MappedRange range = cache.mappings.map(path, position, bytes);
-        if (range != null) {
-            try {
-                windows.beforeRead(path, this, position, bytes, /* endsInCache= */ true);
-            } catch (IOException | RuntimeException e) {
-                range.close();
-                throw e;
-            }
-        }
-        return range;
+    public @Nullable CachedRange watch(long position, int bytes) {
+        return cache.watch(path, channel, position, bytes);
     }
 
     @Override

@@ -23,8 +23,7 @@ final class PageCache implements ColdWindows.Pages {
     /** Linux shortens a larger request to the device's read-ahead size, of which this is the default. */
     private static final long PREFETCH_BYTES = 128 << 10;
 
-    final FileMappings mappings;
-
+    private final Evictions evictions = new Evictions();
     private final SymbolLookup symbols;
 
     /** Linked lazily, which saves 100 ms at startup. */
@@ -39,7 +38,6 @@ final class PageCache implements ColdWindows.Pages {
     }
 
     PageCache(String osName, SymbolLookup symbols) {
-        this.mappings = new FileMappings(osName, symbols);
         this.symbols = symbols;
         this.supported = osName.equals("Linux");
     }
@@ -85,9 +83,41 @@ final class PageCache implements ColdWindows.Pages {
 
     @Override
     public void evict(Path path, long position, long bytes) {
+        // Before and after, since a range may be created and read in between.
+        evictions.add(path, position, bytes);
         withDescriptor(path, (library, descriptor) -> {
             int unusedResult = (int) library.fadvise.invokeExact(descriptor, position, bytes, POSIX_FADV_DONTNEED);
         });
+        evictions.add(path, position, bytes);
+    }
+
+    /** Implements {@link FileHandle#watch}. */
+    @Nullable
+    CachedRange watch(Path path, FileChannel channel, long position, int bytes) {
+        return supported
+                ? new Range(evictions, path, channel, position, bytes, evictions.count(path, position, bytes))
+                : null;
+    }
+
+    private record Range(Evictions evictions, Path path, FileChannel channel, long position, int sizeBytes, int count)
+            implements CachedRange {
+        @Override
+        public boolean wasEvicted() {
+            return evictions.count(path, position, sizeBytes) != count;
+        }
+
+        /** The mapping is only for {@code mincore}, and is never accessed. */
+        @Override
+        public boolean isResident(int bytes) {
+            try (Arena arena = Arena.ofConfined()) {
+                // The JDK would extend a shorter file.
+                return position + bytes <= channel.size()
+                        && channel.map(FileChannel.MapMode.READ_ONLY, position, bytes, arena)
+                                .isLoaded();
+            } catch (IOException unknown) {
+                return false;
+            }
+        }
     }
 
     @Override

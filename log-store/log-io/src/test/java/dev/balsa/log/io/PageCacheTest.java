@@ -1,12 +1,13 @@
 package dev.balsa.log.io;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.lang.foreign.Linker;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures page cache residency with util-linux's {@code fincore}. */
 @Tag("full")
@@ -93,39 +92,47 @@ class PageCacheTest {
     }
 
     @Test
-    void nothingIsMappedWithoutLinuxOrItsFunctions() throws Exception {
-        Path path = Files.write(directory.resolve("file"), new byte[10]);
-        assertNull(new FileMappings("Mac OS X", Linker.nativeLinker().defaultLookup()).map(path, 0, 10));
-        assertNull(new FileMappings("Linux", _ -> Optional.empty()).map(path, 0, 10));
+    void rangeNoticesEvictionsOfItsOwnWindowsAndOfTheWholeFile() throws Exception {
+        Path path = Files.write(directory.resolve("file"), new byte[4 * SIZE_BYTES]);
+        PageCache cache = new PageCache();
+        try (FileChannel channel = FileChannel.open(path)) {
+            assertNull(new PageCache("Mac OS X", _ -> Optional.empty()).watch(path, channel, 0, 10));
+            CachedRange range = requireNonNull(cache.watch(path, channel, 3 * SIZE_BYTES / 2, SIZE_BYTES));
+            cache.evict(path, 0, SIZE_BYTES);
+            cache.evict(path, 3 * SIZE_BYTES, SIZE_BYTES);
+            assertFalse(range.wasEvicted());
+            cache.evict(path, 2 * SIZE_BYTES, SIZE_BYTES);
+            assertTrue(range.wasEvicted());
+
+            range = requireNonNull(cache.watch(path, channel, 3 * SIZE_BYTES / 2, SIZE_BYTES));
+            cache.drop(path, channel.size());
+            assertTrue(range.wasEvicted());
+        }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing(boolean maps) throws Exception {
+    @Test
+    void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing() throws Exception {
         Path path = directory.resolve("file");
         try (FileHandle file = new NioFileIo().create(path)) {
             file.write(ByteBuffer.allocate(64 * SIZE_BYTES), 0);
             file.force();
-            readWithSmallBudget(path, maps);
+            readWithSmallBudget(path);
             assertEquals(file.size(), cachedBytes(path));
             file.dropPageCache();
-            readWithSmallBudget(path, maps);
+            readWithSmallBudget(path);
             long kept = cachedBytes(path);
             assertTrue(kept <= file.size() / 2, kept + " bytes in memory");
         }
     }
 
-    private static void readWithSmallBudget(Path path, boolean maps) throws IOException {
+    private static void readWithSmallBudget(Path path) throws IOException {
         PageCache cache = new PageCache();
         ColdWindows windows = new ColdWindows(cache);
         windows.setBudget(4L * SIZE_BYTES);
         ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
         try (FileHandle file = new NioFileHandle(FileChannel.open(path), path, cache, windows)) {
             for (long position = 0; position < file.size(); ) {
-                try (MappedRange range = maps ? file.map(position, buffer.capacity()) : null) {
-                    boolean isMapped = range != null && range.populate(buffer.capacity());
-                    position += isMapped ? buffer.capacity() : file.read(buffer.clear(), position);
-                }
+                position += file.read(buffer.clear(), position);
             }
         }
     }

@@ -1,7 +1,9 @@
 package dev.balsa.log.entry;
 
-import dev.balsa.log.io.MappedRange;
+import dev.balsa.log.io.CachedRange;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,20 +16,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One read through a mapping. Only the reader's thread accesses the mapped bytes, until it calls {@link #close}. After
- * that the mapping keeps the verified pages in the page cache, until each batch has been sent, discarded or copied.
+ * One read whose large batches stay in the page cache once they are verified. It keeps their file open until each has
+ * been sent, discarded or copied.
  */
-public final class MappedRead implements AutoCloseable {
+public final class SendfileRead implements AutoCloseable {
+    /** Each batch takes a system call, which costs more than to copy a smaller one. */
+    private static final int MIN_BATCH_BYTES = 32 << 10;
+
     /** Pages that were resident this recently count as resident, which saves a system call for most batches. */
     private static final long RESIDENT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** The JDK reads into the heap through a direct buffer of the same size, which each thread then keeps. */
     private static final int COPY_STEP_BYTES = 256 << 10;
 
-    private final MappedReads reads;
-    private final MappedRange range;
+    private final SendfileReads reads;
+    private final CachedRange range;
+    private final Closeable file;
     private final long startPosition;
-    private final int sizeBytes;
     private final long openedNanos;
 
     // Guarded by this.
@@ -36,72 +41,52 @@ public final class MappedRead implements AutoCloseable {
     /** The reader, transfers and the copying task. */
     private int users = 1;
 
+    private int verifiedBytes;
     private long residentNanos;
     private boolean isVerified;
     private boolean isExpired;
     private boolean isCopyStarted;
-    private boolean isUnmapped;
+    private boolean isFileClosed;
 
-    MappedRead(MappedReads reads, MappedRange range, long startPosition, int sizeBytes) {
+    SendfileRead(SendfileReads reads, CachedRange range, Closeable file, long startPosition) {
         this.reads = reads;
         this.range = range;
+        this.file = file;
         this.startPosition = startPosition;
-        this.sizeBytes = sizeBytes;
         this.openedNanos = reads.clock.nanos();
         this.residentNanos = openedNanos;
     }
 
+    /** Whether the entry is a batch that is large enough to be sent from its file. */
+    public static boolean staysInFile(EntryHeader header) {
+        return header.kind() == EntryKind.DATA && header.lengthBytes() - EntryFrame.HEADER_BYTES >= MIN_BATCH_BYTES;
+    }
+
     /**
-     * Verifies the payload of an entry. Blocks.
+     * Adds a verified entry that {@link #staysInFile}.
      *
-     * @param header already verified
      * @param position of the entry in the file
-     * @return the entry, with a {@link StoredEntry#inFile} if it is a data entry
-     * @throws CorruptEntryException if the entry is corrupt, unreadable or beyond the mapping
+     * @param batchHeader the start of its payload
      */
-    public StoredEntry verify(EntryHeader header, long position) throws CorruptEntryException {
-        int at = Math.toIntExact(position - startPosition);
-        int length = header.lengthBytes();
-        // Batches tend to have equal sizes, so this rarely loads a part of one that does not fit.
-        int wantedBytes = at == 0 ? sizeBytes / length * length + EntryFrame.HEADER_BYTES : sizeBytes;
-        ByteBuffer bytes = range.bytes();
-        if (at + length > bytes.limit()) {
-            if (at + length > sizeBytes || !range.populate(Math.min(wantedBytes, sizeBytes))) {
-                throw new CorruptEntryException("entry " + header.index() + " cannot be read through a mapping");
-            }
-            bytes = range.bytes();
-        }
-        EntryFrame.verifyPayload(header, bytes, at);
-        ByteBuffer payload = bytes.slice(at + EntryFrame.HEADER_BYTES, length - EntryFrame.HEADER_BYTES);
-        if (header.kind() != EntryKind.DATA) {
-            return new StoredEntry(header, onHeap(payload));
-        }
-        var batch = new Batch(header, position, payload);
-        if (payload.remaining() < MappedReads.MIN_BATCH_BYTES) {
-            batch.copy.complete(onHeap(payload));
-        } else {
-            synchronized (this) {
-                pending.add(batch);
-            }
-        }
+    public synchronized StoredEntry addInFile(EntryHeader header, long position, ByteBuffer batchHeader) {
+        var batch = new Batch(header, position, batchHeader);
+        pending.add(batch);
+        verifiedBytes = Math.toIntExact(position + header.lengthBytes() - startPosition);
         return new StoredEntry(header, ByteBuffer.allocate(0), batch);
     }
 
-    private static ByteBuffer onHeap(ByteBuffer bytes) {
-        return ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
+    /** Adds any other entry. A data entry gets a {@link StoredEntry#inFile} that has its copy from the start. */
+    public StoredEntry addCopy(Entry entry, long position) {
+        StoredEntry stored = StoredEntry.of(entry);
+        if (entry.kind() != EntryKind.DATA) {
+            return stored;
+        }
+        var batch = new Batch(stored.header(), position, stored.payload());
+        batch.copy.complete(stored.payload());
+        return new StoredEntry(stored.header(), ByteBuffer.allocate(0), batch);
     }
 
-    /** The bytes that {@link #verify} has loaded, from the start of the first entry. Valid until {@link #close}. */
-    public ByteBuffer loadedBytes() {
-        return range.bytes();
-    }
-
-    /** The file position after {@link #loadedBytes}. */
-    public long loadedEndPosition() {
-        return startPosition + range.bytes().limit();
-    }
-
-    /** Ends the reader's access to the mapped bytes. Call it once. */
+    /** Ends the reader's use of the file. Call it once. */
     @Override
     public void close() {
         synchronized (this) {
@@ -125,12 +110,16 @@ public final class MappedRead implements AutoCloseable {
     /** Returns whether this call has closed the file. Blocks. */
     boolean closeIfUnused() {
         synchronized (this) {
-            if (isUnmapped || users > 0 || !pending.isEmpty()) {
+            if (isFileClosed || users > 0 || !pending.isEmpty()) {
                 return false;
             }
-            isUnmapped = true;
+            isFileClosed = true;
         }
-        range.close();
+        try {
+            file.close();
+        } catch (IOException ignored) {
+            // The read wrote nothing, and Linux frees a descriptor in any case.
+        }
         return true;
     }
 
@@ -140,7 +129,7 @@ public final class MappedRead implements AutoCloseable {
             if (isExpired) {
                 return false;
             }
-            if (nowNanos - openedNanos < MappedReads.WINDOW_NANOS && isResident(nowNanos)) {
+            if (nowNanos - openedNanos < SendfileReads.WINDOW_NANOS && !range.wasEvicted() && isResident(nowNanos)) {
                 return true;
             }
             isExpired = true;
@@ -155,14 +144,14 @@ public final class MappedRead implements AutoCloseable {
             return true;
         }
         residentNanos = nowNanos;
-        return range.isResident();
+        return range.isResident(verifiedBytes);
     }
 
     /** Blocks. */
     void copyIfExpired() {
         List<Batch> unsent;
         synchronized (this) {
-            isExpired |= reads.clock.nanos() - openedNanos >= MappedReads.WINDOW_NANOS;
+            isExpired |= reads.clock.nanos() - openedNanos >= SendfileReads.WINDOW_NANOS;
             if (!isExpired || !isVerified || isCopyStarted || pending.isEmpty()) {
                 return;
             }
@@ -191,7 +180,6 @@ public final class MappedRead implements AutoCloseable {
             this.transactionalProducerId = EntryFrame.transactionalProducerId(payload);
         }
 
-        /** Uses read calls, since the pages may have left the mapping. */
         void copyFromFile() {
             try {
                 ByteBuffer frame = ByteBuffer.allocate(header.lengthBytes());
@@ -238,7 +226,7 @@ public final class MappedRead implements AutoCloseable {
 
         @Override
         public @Nullable FileChannel beginTransfer() {
-            synchronized (MappedRead.this) {
+            synchronized (SendfileRead.this) {
                 if (isExpired || !pending.contains(this)) {
                     return null;
                 }
@@ -249,7 +237,7 @@ public final class MappedRead implements AutoCloseable {
 
         @Override
         public boolean mayTransfer() {
-            return MappedRead.this.mayTransfer();
+            return SendfileRead.this.mayTransfer();
         }
 
         @Override
@@ -265,7 +253,7 @@ public final class MappedRead implements AutoCloseable {
 
         @Override
         public void discard() {
-            synchronized (MappedRead.this) {
+            synchronized (SendfileRead.this) {
                 pending.remove(this);
             }
         }

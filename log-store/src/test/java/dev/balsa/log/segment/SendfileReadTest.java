@@ -7,18 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.FileBatch;
-import dev.balsa.log.entry.MappedReads;
+import dev.balsa.log.entry.SendfileReads;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.io.MappedRange;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
@@ -38,13 +36,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads through mappings of real files, with a manual clock. The results depend on the page cache. */
-@Tag("full")
-class MappedReadTest {
+/** Reads real files, with a manual clock. The tests tagged full depend on the page cache. */
+@EnabledOnOs(OS.LINUX)
+class SendfileReadTest {
     private static final int LARGE = 150_000;
     private static final int MAX_BYTES = 1 << 20;
 
@@ -54,7 +54,7 @@ class MappedReadTest {
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private long nowNanos;
     private boolean rejectsTasks;
-    private final MappedReads reads = new MappedReads(() -> nowNanos, this::execute, (task, _) -> timers.add(task));
+    private final SendfileReads reads = new SendfileReads(() -> nowNanos, this::execute, (task, _) -> timers.add(task));
 
     private SegmentPool pool;
     private SegmentedLog log;
@@ -66,10 +66,6 @@ class MappedReadTest {
         log = SegmentedLog.open(pool, new RaftGroupId(7), directory, SegmentPosition.EMPTY);
         append(LARGE, LARGE, 100, LARGE);
         file = SegmentNames.log(directory, log.end().segmentNumber());
-        try (FileHandle handle = disk.open(file);
-                MappedRange range = handle.map(0, 1)) {
-            assumeTrue(range != null, "mappings need Linux 5.14");
-        }
     }
 
     @AfterEach
@@ -133,16 +129,15 @@ class MappedReadTest {
         return bytes.flip();
     }
 
-    private void assertNothingIsOpen() throws IOException {
+    private void assertNothingIsOpen() {
         assertEquals(0, reads.openCount());
-        assertFalse(Files.readString(Path.of("/proc/self/maps")).contains(file.toString()));
     }
 
     @Test
     void returnsTheSameBatchesAsAnOrdinaryRead() throws IOException {
         append(random.ints(40, 1, 400_000).toArray());
         append(3 << 20, 32 << 10, 40_000);
-        int mapped = 0;
+        int inFile = 0;
         for (int round = 0; round < 300; round++) {
             long offset = random.nextInt(2 * entries.size());
             int maxBytes = random.nextInt(1, 2 << 20);
@@ -155,11 +150,11 @@ class MappedReadTest {
                     assertEquals(expected.list().get(i).header(), entry.header());
                     assertEquals(expected.list().get(i).payload(), batch == null ? entry.payload() : bytesOf(batch));
                     assertTrue(batch == null || (offset % 2 == 0 && batch.recordCount() == 2));
-                    mapped += batch == null ? 0 : 1;
+                    inFile += batch == null ? 0 : 1;
                 }
             }
         }
-        assertTrue(mapped > 100);
+        assertTrue(inFile > 100);
         advance(1);
         assertNothingIsOpen();
         assertEquals(0, reads.copiedBytes());
@@ -180,22 +175,22 @@ class MappedReadTest {
 
     @Test
     void truncatedFileIsReportedAsCorrupt() throws IOException {
-        try (FileHandle handle = disk.open(file);
-                MappedRange range = Objects.requireNonNull(handle.map(0, 2 * LARGE))) {
+        try (FileHandle handle = disk.open(file)) {
             handle.truncate(positionOf(1) + 1_000);
-            assertFalse(range.populate(2 * LARGE));
         }
         assertThrows(CorruptEntryException.class, () -> read(2));
+        advance(1);
         assertNothingIsOpen();
     }
 
     @Test
+    @Tag("full")
     void unsentBatchesOfADeletedFileAreCopiedAndTheFileIsClosed() throws IOException {
         List<FileBatch> batches = read(0);
         batches.getFirst().discard();
         log.close();
         Files.delete(file);
-        advance(MappedReads.WINDOW_NANOS - 1);
+        advance(SendfileReads.WINDOW_NANOS - 1);
         assertFalse(batches.get(1).copy().isDone());
         assertEquals(EntryFrame.payload(entries.get(1)), bytesOf(batches.get(1)));
 
@@ -215,8 +210,9 @@ class MappedReadTest {
         List<FileBatch> batches = read(0);
         FileChannel channel = Objects.requireNonNull(batches.getFirst().beginTransfer());
         flip(positionOf(0) + LARGE);
+        log.close();
         rejectsTasks = true;
-        advance(MappedReads.WINDOW_NANOS);
+        advance(SendfileReads.WINDOW_NANOS);
         assertFalse(batches.getFirst().mayTransfer());
         rejectsTasks = false;
 
@@ -232,26 +228,35 @@ class MappedReadTest {
     }
 
     @Test
-    void verifiedPagesSurviveTheBrokersOwnEviction() throws IOException {
+    void batchThatTheBrokerEvictedIsVerifiedAgainEvenIfItWasLoadedAgain() throws IOException {
         FileBatch batch = read(0).getFirst();
+        assertNotNull(batch.beginTransfer());
+        assertTrue(batch.mayTransfer());
         try (FileHandle handle = disk.open(file)) {
             handle.dropPageCache();
         }
-        advance(MappedReads.WINDOW_NANOS / 2);
-        assertNotNull(batch.beginTransfer());
-        assertTrue(batch.mayTransfer());
+        flip(positionOf(0) + LARGE);
+        assertEquals(Files.size(file), Files.readAllBytes(file).length);
+
+        assertFalse(batch.mayTransfer());
+        assertInstanceOf(CorruptEntryException.class, batch.copy().exceptionNow());
         batch.endTransfer(0);
     }
 
     @Test
+    @Tag("full")
     void transferEndsWhenItsPagesLeaveThePageCache() throws IOException {
         FileBatch batch = read(0).getFirst();
         assertNotNull(batch.beginTransfer());
-        // Unlike a request to evict them, this removes mapped pages.
+        advance(SendfileReads.WINDOW_NANOS / 4);
+        assertTrue(batch.mayTransfer());
+        // Unlike reclaim, this removes the pages on every file system.
         try (FileHandle handle = disk.open(file)) {
+            long size = handle.size();
             handle.truncate(0);
+            handle.write(ByteBuffer.allocate(1), size);
         }
-        advance(MappedReads.WINDOW_NANOS / 2);
+        advance(SendfileReads.WINDOW_NANOS / 2);
         assertFalse(batch.mayTransfer());
         assertInstanceOf(IOException.class, batch.copy().exceptionNow());
         batch.endTransfer(0);
@@ -260,7 +265,7 @@ class MappedReadTest {
     @Test
     void readsBeyondTheLimitAreCopied() throws IOException {
         StoredEntries first = log.readFromOffset(0, MAX_BYTES, reads);
-        for (int i = 1; i < MappedReads.MAX_OPEN; i++) {
+        for (int i = 1; i < SendfileReads.MAX_OPEN; i++) {
             read(0);
         }
         assertNull(log.readFromOffset(0, MAX_BYTES, reads).list().getFirst().inFile());

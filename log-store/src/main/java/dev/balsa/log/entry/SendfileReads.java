@@ -1,9 +1,9 @@
 package dev.balsa.log.entry;
 
+import dev.balsa.log.io.CachedRange;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.io.MappedRange;
 import dev.balsa.raft.runtime.MonotonicClock;
-import java.io.IOException;
+import java.io.Closeable;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,17 +21,14 @@ import org.jspecify.annotations.Nullable;
  * lifetime: whatever becomes of a response, its files are closed within two seconds, unless the reader threads are
  * overloaded. Thread-safe.
  */
-public final class MappedReads implements AutoCloseable {
-    /** Each has one file descriptor. Further reads copy their batches. */
+public final class SendfileReads implements AutoCloseable {
+    /** Each keeps a file open. Further reads copy their batches. */
     public static final int MAX_OPEN = 128;
 
     /** How long after its verification a batch may be sent from its file. */
     public static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Each batch takes a system call, which costs more than to copy a smaller one. */
-    static final int MIN_BATCH_BYTES = 32 << 10;
-
-    /** Mapping and unmapping cost more than to copy a smaller read. */
+    /** A smaller read is cheaper to copy than to send in several system calls. */
     private static final int MIN_READ_BYTES = 128 << 10;
 
     private static final long SWEEP_NANOS = WINDOW_NANOS / 4;
@@ -43,7 +40,7 @@ public final class MappedReads implements AutoCloseable {
     private final Executor readers;
     private final ObjLongConsumer<Runnable> timer;
     private final Semaphore permits = new Semaphore(MAX_OPEN);
-    private final Set<MappedRead> open = ConcurrentHashMap.newKeySet();
+    private final Set<SendfileRead> open = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
     private volatile boolean closed;
 
@@ -51,43 +48,35 @@ public final class MappedReads implements AutoCloseable {
      * @param readers runs tasks that may wait for the disk, and may reject them
      * @param timer runs a task that does not block after a delay in nanoseconds
      */
-    public MappedReads(MonotonicClock clock, Executor readers, ObjLongConsumer<Runnable> timer) {
+    public SendfileReads(MonotonicClock clock, Executor readers, ObjLongConsumer<Runnable> timer) {
         this.clock = clock;
         this.readers = readers;
         this.timer = timer;
     }
 
     /**
-     * Maps the entries of a file from {@code position} on. Blocks.
+     * Begins a read of the entries from {@code position} on. Blocks.
      *
+     * @param lease keeps the file open; the read takes it over, unless the result is null
      * @param first the verified header at that position
      * @param endPosition the end of the file's last entry
      * @param maxBytes limits the total size of the entries, unless the first is larger
      * @return null if the entries should be copied instead
      */
-    public @Nullable MappedRead open(FileHandle file, long position, EntryHeader first, long endPosition, int maxBytes)
-            throws IOException {
+    public @Nullable SendfileRead open(
+            FileHandle file, Closeable lease, long position, EntryHeader first, long endPosition, int maxBytes) {
         int length = first.lengthBytes();
         long roomBytes = Math.min(Math.clamp(maxBytes, length, EntryFrame.MAX_FRAME_BYTES), endPosition - position);
-        if (length - EntryFrame.HEADER_BYTES < MIN_BATCH_BYTES || roomBytes < MIN_READ_BYTES || closed) {
+        if (!SendfileRead.staysInFile(first) || roomBytes < MIN_READ_BYTES || closed) {
             return null;
         }
         // Closing may block, and here it needs no hand-off between threads.
         closeUnused();
-        if (!permits.tryAcquire()) {
+        CachedRange range = file.watch(position, (int) roomBytes);
+        if (range == null || !permits.tryAcquire()) {
             return null;
         }
-        int sizeBytes = (int) Math.min(roomBytes + EntryFrame.HEADER_BYTES, endPosition - position);
-        MappedRange range = null;
-        try {
-            range = file.map(position, sizeBytes);
-        } finally {
-            permits.release(range == null ? 1 : 0);
-        }
-        if (range == null) {
-            return null;
-        }
-        var read = new MappedRead(this, range, position, sizeBytes);
+        var read = new SendfileRead(this, range, lease, position);
         open.add(read);
         scheduleSweep();
         return read;
@@ -132,7 +121,7 @@ public final class MappedReads implements AutoCloseable {
 
     private void sweep() {
         try {
-            open.forEach(MappedRead::copyIfExpired);
+            open.forEach(SendfileRead::copyIfExpired);
             closeUnused();
         } finally {
             onSwept();
@@ -147,7 +136,7 @@ public final class MappedReads implements AutoCloseable {
     }
 
     private void closeUnused() {
-        for (Iterator<MappedRead> each = open.iterator(); each.hasNext(); ) {
+        for (Iterator<SendfileRead> each = open.iterator(); each.hasNext(); ) {
             if (each.next().closeIfUnused()) {
                 each.remove();
                 permits.release();
@@ -166,7 +155,7 @@ public final class MappedReads implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        open.forEach(MappedRead::discardAll);
+        open.forEach(SendfileRead::discardAll);
         closeUnused();
     }
 }
