@@ -1,5 +1,7 @@
 package dev.balsa.chaos.scripted;
 
+import java.util.HashSet;
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,6 +75,23 @@ class HousekeepingTest {
         long added = listenerTicks() - start - idle;
         System.out.println(added + " ticks for " + writes + " writes, besides " + idle + " of an idle cluster");
         assertTrue(added < writes / 3, added + " ticks on three replicas, for saves and retention");
+    }
+
+    @Test
+    void writesInEveryTickDoNotPostponeTheMaintenanceOfFollowers() {
+        TieredTopic topic = sleepingTopic(Map.of("remote.storage.enable", "false"));
+        Set<Integer> unsaved = new HashSet<>(cluster.running());
+        for (int i = 0; i < 400; i++) {
+            write("record");
+            for (int millis = 0; millis < 20; millis++) {
+                cluster.advance(Duration.ofMillis(1));
+                // By then every replica has applied a write.
+                if (i > 100) {
+                    unsaved.removeIf(id -> !topic.replica(id).hasUnsavedState());
+                }
+            }
+        }
+        assertEquals(Set.of(), unsaved);
     }
 
     @Test

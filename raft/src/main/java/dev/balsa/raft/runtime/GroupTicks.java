@@ -81,7 +81,9 @@ final class GroupTicks {
         }
         // The current tick began earlier, and the deadline should have passed when the maintenance runs.
         long ticks = Math.ceilDiv(Math.max(0, nanos), schedule.tickNanos());
-        writeDueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks + 1;
+        long dueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks + 1;
+        // A write in every tick would otherwise keep an imminent deadline just ahead.
+        writeDueTick = ticks <= 1 ? Math.min(writeDueTick, dueTick) : dueTick;
         updateDeadline();
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import java.util.regex.Pattern;
 import io.grpc.Status;
 import java.io.EOFException;
 import java.net.ConnectException;
@@ -15,6 +16,11 @@ enum DisconnectReason {
     REJECTED,
     /** A timeout, unreachable network or graceful close: the process may still be alive. */
     OTHER;
+
+    // The C library translates the texts. Netty's epoll transport adds Linux's error number.
+    private static final Pattern REFUSED_TEXT = Pattern.compile("refused|error\\(-111\\)");
+    private static final Pattern RESET_TEXT =
+            Pattern.compile("reset by peer|Connection reset|Broken pipe|error\\(-(104|32)\\)");
 
     /**
      * Matches causes and message texts, because Java has no types for these cases. If a text changes, a crash maps to
@@ -41,12 +47,10 @@ enum DisconnectReason {
             if (message == null) {
                 continue;
             }
-            if (cause instanceof ConnectException && message.contains("refused")) {
+            if (cause instanceof ConnectException && REFUSED_TEXT.matcher(message).find()) {
                 return REFUSED;
             }
-            if (message.contains("reset by peer")
-                    || message.contains("Connection reset")
-                    || message.contains("Broken pipe")) {
+            if (RESET_TEXT.matcher(message).find()) {
                 return RESET;
             }
         }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import java.net.ConnectException;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -141,6 +142,15 @@ class DisconnectReasonTest {
         } finally {
             server.shutdownNow();
         }
+    }
+
+    /** As Netty reports them with a German locale. */
+    @Test
+    void translatedMessages() {
+        var refused = new ConnectException("connect(..) failed with error(-111): Verbindungsaufbau abgelehnt");
+        assertEquals(DisconnectReason.REFUSED, DisconnectReason.of(NettyPeerSocket.failure(refused)));
+        var reset = new IOException("read(..) failed with error(-104): Die Verbindung wurde ...");
+        assertEquals(DisconnectReason.RESET, DisconnectReason.of(NettyPeerSocket.failure(reset)));
     }
 
     @Test
