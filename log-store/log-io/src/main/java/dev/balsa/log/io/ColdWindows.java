@@ -73,6 +73,11 @@ final class ColdWindows {
         }
     }
 
+    /** Whether the window with this position, which has been read, may be evicted to keep the budget. */
+    synchronized boolean isCold(Path path, long position) {
+        return cold.contains(new Window(path, position - position % WINDOW_BYTES));
+    }
+
     /** Returns whether the window is cold and was not tracked before. */
     private boolean admit(Window window, FileHandle file) throws IOException {
         if (touch(window)) {

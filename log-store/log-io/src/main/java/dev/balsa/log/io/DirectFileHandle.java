@@ -16,11 +16,14 @@ final class DirectFileHandle extends ForwardingFileHandle {
     }
 
     private final Fallback fallback;
+    private final Runnable onEviction;
     private volatile @Nullable FileHandle buffered;
 
-    DirectFileHandle(FileHandle direct, Fallback fallback) {
+    /** @param onEviction runs before and after each direct write, which evicts the cached pages around it */
+    DirectFileHandle(FileHandle direct, Fallback fallback, Runnable onEviction) {
         super(direct);
         this.fallback = fallback;
+        this.onEviction = onEviction;
     }
 
     @Override
@@ -34,7 +37,9 @@ final class DirectFileHandle extends ForwardingFileHandle {
         if (file == null) {
             int start = source.position();
             try {
+                onEviction.run();
                 super.write(source, position);
+                onEviction.run();
                 return;
             } catch (IOException failed) {
                 // Any other error may have corrupted the blocks, and must reach the caller.

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Counts the evictions from the page cache that this process asks for, by file and window. Ranges share a fixed number
+ * Counts the evictions from the page cache that this process causes, by file and window. Ranges share a fixed number
  * of counters, so a count may also change because of another range. Thread-safe.
  */
 final class Evictions {
@@ -15,9 +15,14 @@ final class Evictions {
 
     private final AtomicIntegerArray counts = new AtomicIntegerArray(COUNTERS);
 
+    /** Counts an eviction of any part of the file. */
+    void add(Path path) {
+        counts.incrementAndGet(counter(path, WHOLE_FILE));
+    }
+
     void add(Path path, long position, long bytes) {
         if (position % WINDOW_BYTES + bytes > WINDOW_BYTES) {
-            counts.incrementAndGet(counter(path, WHOLE_FILE));
+            add(path);
         } else {
             counts.incrementAndGet(counter(path, position / WINDOW_BYTES));
         }

@@ -18,7 +18,8 @@ public interface FileHandle extends AutoCloseable {
     /**
      * Begins to watch a range that is about to be {@link #read}, so that it can then be sent from the page cache.
      *
-     * @return null if the platform cannot tell what is cached
+     * @return null if the platform cannot tell what is cached, or an earlier read found the start of the range on disk,
+     *     so that other reads may evict it soon
      */
     default @Nullable CachedRange watch(long position, int bytes) {
         return null;

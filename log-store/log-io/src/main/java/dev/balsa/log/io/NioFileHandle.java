@@ -50,7 +50,7 @@ final class NioFileHandle implements FileHandle {
 
     @Override
     public @Nullable CachedRange watch(long position, int bytes) {
-        return cache.watch(path, channel, position, bytes);
+        return windows.isCold(path, position) ? null : cache.watch(path, channel, position, bytes);
     }
 
     @Override

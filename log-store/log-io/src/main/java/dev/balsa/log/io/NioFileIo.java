@@ -70,7 +70,10 @@ public final class NioFileIo implements FileIo {
     public FileHandle openDirect(Path path) throws IOException {
         try {
             if (directIo != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
-                return new DirectFileHandle(openChannel(path, StandardOpenOption.WRITE, directIo), () -> open(path));
+                return new DirectFileHandle(
+                        openChannel(path, StandardOpenOption.WRITE, directIo),
+                        () -> open(path),
+                        () -> cache.evictions.add(path));
             }
         } catch (IOException | UnsupportedOperationException unsupported) {
             // Some file systems lack direct I/O or report no block size, and the mount table may be unreadable. Any

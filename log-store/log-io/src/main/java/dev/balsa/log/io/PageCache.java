@@ -23,7 +23,7 @@ final class PageCache implements ColdWindows.Pages {
     /** Linux shortens a larger request to the device's read-ahead size, of which this is the default. */
     private static final long PREFETCH_BYTES = 128 << 10;
 
-    private final Evictions evictions = new Evictions();
+    final Evictions evictions = new Evictions();
     private final SymbolLookup symbols;
 
     /** Linked lazily, which saves 100 ms at startup. */
@@ -110,7 +110,8 @@ final class PageCache implements ColdWindows.Pages {
         @Override
         public boolean isResident(int bytes) {
             try (Arena arena = Arena.ofConfined()) {
-                // The JDK would extend a shorter file.
+                // The JDK extends a shorter file. Only another program can shorten it after this check, and zeros
+                // are then found to be corrupt like the missing bytes.
                 return position + bytes <= channel.size()
                         && channel.map(FileChannel.MapMode.READ_ONLY, position, bytes, arena)
                                 .isLoaded();

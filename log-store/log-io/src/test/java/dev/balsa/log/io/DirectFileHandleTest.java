@@ -30,7 +30,7 @@ class DirectFileHandleTest {
                 throw new IOException(message);
             }
         };
-        return new DirectFileHandle(failing, () -> io.open(path));
+        return new DirectFileHandle(failing, () -> io.open(path), () -> {});
     }
 
     @Test

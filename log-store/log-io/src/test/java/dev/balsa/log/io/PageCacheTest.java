@@ -111,29 +111,46 @@ class PageCacheTest {
     }
 
     @Test
+    void rangeNoticesADirectWrite() throws Exception {
+        Path path = Files.write(directory.resolve("file"), new byte[SIZE_BYTES]);
+        NioFileIo io = new NioFileIo();
+        try (FileHandle file = io.open(path);
+                FileHandle direct = io.openDirect(path)) {
+            CachedRange range = requireNonNull(file.watch(0, SIZE_BYTES));
+            boolean isDirect = direct.isDirect();
+            direct.write(FileIo.aligned(FileIo.BLOCK_BYTES, FileIo.BLOCK_BYTES), SIZE_BYTES - FileIo.BLOCK_BYTES);
+            assertEquals(isDirect, range.wasEvicted());
+        }
+    }
+
+    @Test
     void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing() throws Exception {
         Path path = directory.resolve("file");
         try (FileHandle file = new NioFileIo().create(path)) {
             file.write(ByteBuffer.allocate(64 * SIZE_BYTES), 0);
             file.force();
-            readWithSmallBudget(path);
+            assertEquals(0, readWithSmallBudget(path));
             assertEquals(file.size(), cachedBytes(path));
             file.dropPageCache();
-            readWithSmallBudget(path);
+            assertTrue(readWithSmallBudget(path) > 0);
             long kept = cachedBytes(path);
             assertTrue(kept <= file.size() / 2, kept + " bytes in memory");
         }
     }
 
-    private static void readWithSmallBudget(Path path) throws IOException {
+    /** Returns the number of reads whose bytes could not have been sent from the page cache. */
+    private static int readWithSmallBudget(Path path) throws IOException {
         PageCache cache = new PageCache();
         ColdWindows windows = new ColdWindows(cache);
         windows.setBudget(4L * SIZE_BYTES);
         ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
         try (FileHandle file = new NioFileHandle(FileChannel.open(path), path, cache, windows)) {
-            for (long position = 0; position < file.size(); ) {
-                position += file.read(buffer.clear(), position);
+            int unwatched = 0;
+            for (long position = 0; position < file.size(); position += buffer.capacity()) {
+                file.read(buffer.clear(), position);
+                unwatched += file.watch(position, buffer.capacity()) == null ? 1 : 0;
             }
+            return unwatched;
         }
     }
 
