@@ -43,7 +43,7 @@ final class Arms implements AutoCloseable {
     }
 
     /**
-     * Makes the JIT compiler optimize a method after a tenth of the calls that a broker's options require. A fetch of a
+     * Makes the JIT compiler optimize a method after far fewer calls than a broker's options require. A fetch of a
      * megabyte is a single call, so the fetch path would otherwise be warm only after hundreds of gigabytes.
      */
     private static final List<String> EARLY_COMPILATION = List.of(

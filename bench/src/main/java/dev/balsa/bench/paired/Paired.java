@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "CPU time, throughput and latency of builds side by side, with a control, to about 5 percent.",
             "A workload takes 5 to 25 minutes per client. Each cluster needs 3 GiB of memory and 8 GiB of disk.",
-            "It exits with 1 if a cluster did not become warm, or the control or a margin exceeds 5 percent."
+            "It exits with 1 if a cluster did not become warm, or a result other than a p99 is less certain."
         })
 public final class Paired extends Scenario {
     /** With fewer, the bootstrap underestimates the interval. */
@@ -85,7 +85,7 @@ public final class Paired extends Scenario {
     protected void run(Runner runner) throws IOException {
         List<Arms.Subject> parsed =
                 new ArrayList<>(subjects.stream().map(Arms.Subject::parse).toList());
-        require(maxCycles >= 2, "--max-cycles must be at least 2");
+        require(maxCycles >= MIN_CYCLES, "--max-cycles must be at least " + MIN_CYCLES);
         require(subjects.stream().distinct().count() == subjects.size(), "Name a subject once; a control is added");
         require(!parsed.getFirst().isKafka(), "The first subject must be Balsa; name kafka later");
         for (Arms.Subject subject : parsed) {
@@ -156,12 +156,8 @@ public final class Paired extends Scenario {
         if (compilerShare > MAX_COMPILER_SHARE) {
             doubts.add("the JIT compilers had not finished; raise --warm-up");
         }
-        if (!(results.marginPercent() <= RESOLUTION_PERCENT)) {
-            doubts.add("a margin is " + Report.format(results.marginPercent()) + " %; raise --max-cycles");
-        }
-        if (!(results.controlErrorPercent() <= RESOLUTION_PERCENT)) {
-            doubts.add("the control is off by " + Report.format(results.controlErrorPercent())
-                    + " %; use a quieter machine, or switches within one cluster");
+        for (String doubt : results.doubts(RESOLUTION_PERCENT)) {
+            doubts.add(doubt + "; use more cycles, a quieter machine, or switches within one cluster");
         }
         return doubts;
     }

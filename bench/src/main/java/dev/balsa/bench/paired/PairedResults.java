@@ -1,7 +1,10 @@
 package dev.balsa.bench.paired;
 
+import dev.balsa.bench.runner.Report;
 import dev.balsa.bench.runner.ThreadTimes;
 import dev.balsa.bench.runner.Trial;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +21,8 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
     /** Threads below this share of the brokers' CPU time get no row. */
     private static final double MIN_THREAD_SHARE = 0.01;
 
+    private static final String P99 = ", p99 ms";
+
     /** A slice with its arm, so that one statistic serves both sides of a ratio. */
     private record Sample(Slice slice, ThreadTimes idle) {
         double above(ToDoubleFunction<ThreadTimes> cpuSeconds) {
@@ -32,35 +37,63 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
 
     /** The widest interval of a ratio of broker CPU time. */
     double marginPercent() {
+        return marginPercent(cost(Sample::brokerSeconds));
+    }
+
+    private double marginPercent(ToDoubleFunction<List<Sample>> statistic) {
         return arms.stream()
                 .skip(1)
-                .mapToDouble(arm -> ratio(arm, cost(Sample::brokerSeconds)).marginPercent())
+                .mapToDouble(arm -> ratio(arm, statistic).marginPercent())
                 .max()
                 .orElseThrow();
     }
 
-    /** By how much the control's broker CPU time differs from the baseline's. */
-    double controlErrorPercent() {
-        return 100 * Math.abs(ratio(arms.get(1), cost(Sample::brokerSeconds)).ratio() - 1);
+    /** Returns the reasons why the ratios of CPU time, throughput and median latency are less certain than this. */
+    List<String> doubts(double percent) {
+        List<String> doubts = new ArrayList<>();
+        statistics().forEach((metric, statistic) -> {
+            // Tail latencies would need far more cycles.
+            if (metric.endsWith(P99)) {
+                return;
+            }
+            double margin = marginPercent(statistic);
+            if (!(margin <= percent)) {
+                doubts.add(metric + " has a margin of " + Report.format(margin) + " %");
+            }
+            double error = 100 * Math.abs(ratio(arms.get(1), statistic).ratio() - 1);
+            if (!(error <= percent)) {
+                doubts.add(metric + " of the control is off by " + Report.format(error) + " %");
+            }
+        });
+        return doubts;
+    }
+
+    /** What the arms are compared by. */
+    private Map<String, ToDoubleFunction<List<Sample>>> statistics() {
+        Map<String, ToDoubleFunction<List<Sample>>> statistics = new LinkedHashMap<>();
+        statistics.put("Broker CPU" + unit(), cost(Sample::brokerSeconds));
+        statistics.put(
+                "Records/s",
+                all -> 1 / Slice.perRecord(slices(all), one -> one.work().seconds()));
+        Slice any = cycles.slices(arms.getFirst()).getFirst();
+        for (String latency : new TreeSet<>(any.work().latencyMicros().keySet())) {
+            statistics.put(latency + ", p50 ms", all -> Slice.percentileMs(slices(all), latency, 50));
+            statistics.put(latency + P99, all -> Slice.percentileMs(slices(all), latency, 99));
+        }
+        return statistics;
+    }
+
+    private String unit() {
+        return workload.isBulk() ? ", s/GB" : ", us/record";
     }
 
     void report(Trial trial, String table) {
-        String unit = workload.isBulk() ? ", s/GB" : ", us/record";
+        String unit = unit();
         for (Arm arm : arms) {
             Trial column = trial.of(table, arm.name());
             List<Sample> samples = samples(arm);
             column.add("Cycles", samples.size());
-            compare(column, arm, "Broker CPU" + unit, cost(Sample::brokerSeconds));
-            compare(
-                    column,
-                    arm,
-                    "Records/s",
-                    all -> 1 / Slice.perRecord(slices(all), one -> one.work().seconds()));
-            for (String latency : new TreeSet<>(
-                    samples.getFirst().slice().work().latencyMicros().keySet())) {
-                compare(column, arm, latency + ", p50 ms", all -> Slice.percentileMs(slices(all), latency, 50));
-                compare(column, arm, latency + ", p99 ms", all -> Slice.percentileMs(slices(all), latency, 99));
-            }
+            statistics().forEach((metric, statistic) -> compare(column, arm, metric, statistic));
             ToDoubleFunction<ToDoubleFunction<Sample>> pooled =
                     seconds -> cost(seconds).applyAsDouble(samples);
             column.add(

@@ -1,9 +1,9 @@
 package dev.balsa.broker.peer.transport;
 
-import java.util.regex.Pattern;
 import io.grpc.Status;
 import java.io.EOFException;
 import java.net.ConnectException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The cause of a lost peer connection, inferred from its status. */
@@ -47,7 +47,8 @@ enum DisconnectReason {
             if (message == null) {
                 continue;
             }
-            if (cause instanceof ConnectException && REFUSED_TEXT.matcher(message).find()) {
+            if (cause instanceof ConnectException
+                    && REFUSED_TEXT.matcher(message).find()) {
                 return REFUSED;
             }
             if (RESET_TEXT.matcher(message).find()) {
