@@ -157,8 +157,11 @@ class FrameDecoderTest {
         FrameDecoder other = established();
         assertEquals(List.of(), decode(other, Arrays.copyOf(bytes, 1_000)));
 
-        List<Frame> frames = decode(established(), bytes);
+        FrameDecoder decoder = established();
+        List<Frame> frames = decode(decoder, bytes);
         assertEquals(1, frames.size());
+        assertEquals(1, decoder.pollDropped());
+        assertEquals(0, decoder.pollDropped());
         assertEquals(comparable(small), comparable(((Frame.Message) frames.getFirst()).message()));
 
         other.close();
