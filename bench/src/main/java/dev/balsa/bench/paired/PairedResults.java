@@ -68,7 +68,7 @@ record PairedResults(PairedWorkload workload, List<Arm> arms, Cycles cycles, Map
         return doubts;
     }
 
-    /** What the arms are compared by. */
+    /** Returns the statistics whose ratios are reported, by the name of their row. */
     private Map<String, ToDoubleFunction<List<Sample>>> statistics() {
         Map<String, ToDoubleFunction<List<Sample>>> statistics = new LinkedHashMap<>();
         statistics.put("Broker CPU" + unit(), cost(Sample::brokerSeconds));
