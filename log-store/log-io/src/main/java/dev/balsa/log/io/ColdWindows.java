@@ -73,9 +73,9 @@ final class ColdWindows {
         }
     }
 
-    /** Whether the window with this position, which has been read, may be evicted to keep the budget. */
+    /** Whether the window with this position, which has been read, may soon be evicted to keep the budget. */
     synchronized boolean isCold(Path path, long position) {
-        return cold.contains(new Window(path, position - position % WINDOW_BYTES));
+        return cold.size() >= maxWindows && cold.contains(new Window(path, position - position % WINDOW_BYTES));
     }
 
     /** Returns whether the window is cold and was not tracked before. */
